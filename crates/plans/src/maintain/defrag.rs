@@ -43,7 +43,7 @@ type Answering<'a> = (&'a Member, &'a EtcdStatus);
 pub struct Defrag<'a> {
     upkeep: &'a Upkeep<'a>,
     options: &'a DefragOptions,
-    /// In the order of their turns.
+    /// The members that answer, in the order of their turns.
     answering: Vec<Answering<'a>>,
     chosen: Vec<Answering<'a>>,
     is_rescue: bool,
@@ -187,7 +187,7 @@ impl<'a> Defrag<'a> {
         );
     }
 
-    /// Its host and the directory of its database.
+    /// The member's host and the directory of its database.
     fn find_disk(&self, member: &Member) -> Option<(String, PathBuf)> {
         let declared = self.upkeep.target.members.get(&member.name)?;
         Some((declared.host.as_ref()?.name(), declared.data_dir.as_ref()?.join("member/snap")))

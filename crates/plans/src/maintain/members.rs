@@ -39,7 +39,7 @@ pub struct Machine {
 
 /// A new member whose machine is known.
 pub struct Joining<'a> {
-    /// As the config file calls it.
+    /// The member's name in the config file.
     pub name: &'a str,
     /// For ZooKeeper, its number.
     pub server_id: Option<&'a str>,
@@ -51,7 +51,7 @@ pub struct Joining<'a> {
     pub old_machine: Option<&'a Machine>,
     /// The place of a member that serves: new files get the same owner.
     pub model: Option<&'a Site>,
-    /// For a pod or a container.
+    /// The planned hold, if the member runs in a pod or a container.
     pub hold: Option<&'a PlannedHold>,
 }
 
@@ -365,7 +365,7 @@ impl<'a> JoinSteps<'a> {
             step.undo = Undo::Impossible("the new member has started".into());
         });
         match self.joining.hold {
-            // Before the wait: until the hold ends, another pod that is evicted does not come back.
+            // The release comes before the wait: until the hold ends, another pod that is evicted does not come back.
             Some(hold) => hold.add_release(&mut self.steps),
             None => self.join_gossip(),
         }

@@ -15,9 +15,9 @@ use std::time::Duration;
 
 /// The member that is added.
 pub struct NewServer<'a> {
-    /// In the config file.
+    /// The server's name in the config file.
     pub name: &'a str,
-    /// In the member list.
+    /// The server's name in the member list.
     pub listed_name: &'a str,
     pub peer_urls: &'a [String],
     pub learner: bool,
@@ -43,11 +43,11 @@ impl NewServer<'_> {
 /// The machines that a change works on.
 pub struct Machines {
     pub new: Machine,
-    /// That of the replaced member, if it is another one and answers.
+    /// The machine of the replaced member, if it is another one and answers.
     pub old: Option<Machine>,
     pub model: Option<Site>,
     pub server_id: Option<String>,
-    /// Of pods and containers: the settings that their hold changes.
+    /// The settings that the hold of a pod or a container changes.
     pub before_hold: Option<String>,
 }
 

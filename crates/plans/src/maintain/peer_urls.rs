@@ -26,7 +26,7 @@ pub async fn find_peer_urls(target: &Target, name: &str, host_timeout: Duration)
     sites.get(name).and_then(|site| read_own_urls(site, &Member::default(), false)).unwrap_or_default()
 }
 
-/// As the system writes the addresses of its members.
+/// Checks that the URLs have the form in which the system writes the addresses of its members.
 pub fn check_peer_urls(backend: BackendKind, urls: &[String]) -> Result<(), Failure> {
     let (form, valid, least): (_, fn(&str) -> bool, _) = match backend.profile().members.joining {
         JoinMethod::AsLearner => ("http://HOST:PORT or https://HOST:PORT", is_peer_url, 1),

@@ -1,4 +1,4 @@
-//! The same restart for members in pods and containers: their platform stops and starts each in one step.
+//! The restart of members in pods and containers: their platform stops and starts each in one step.
 
 use super::Upkeep;
 use super::restart::{RestartOptions, choose_members, finish_plan};
@@ -18,7 +18,7 @@ const REPLACE_TIMEOUT_S: u32 = 300;
 /// A container, and the command that restarts it.
 pub type RestartableContainer = (ContainerRef, Vec<String>);
 
-/// By the label of the member. Missing rights show here, before the first change.
+/// Finds the containers, keyed by the label of the member. Missing rights show here, before the first change.
 pub async fn find_containers(
     upkeep: &Upkeep<'_>,
     members: &[&Member],

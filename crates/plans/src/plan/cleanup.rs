@@ -128,7 +128,7 @@ impl Cleanup<'_> {
         Ok(bytes.map_or(OldDataState::Gone, |bytes| OldDataState::Present { bytes }))
     }
 
-    /// By the config file and by the plan. A link can lead from a data directory to the old data.
+    /// Looks for members both in the config file and in the plan. A link can lead from a data directory to the old data.
     async fn find_member_in(
         &self,
         host: &dyn Host,

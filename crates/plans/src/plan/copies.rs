@@ -25,7 +25,7 @@ impl Position {
         self.term << 32 | self.index
     }
 
-    /// In the words of the system.
+    /// Describes the position in the terms of the system.
     pub fn describe(self, backend: BackendKind) -> String {
         match backend.profile().consensus {
             Consensus::Zab => format!("zxid {:#x}", self.to_zxid()),

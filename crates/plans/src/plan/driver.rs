@@ -263,7 +263,7 @@ impl LiveDriver {
         facts
     }
 
-    /// The same without what only checks read.
+    /// Observes the cluster, but skips the facts that only checks read.
     pub(super) async fn observe_quorum(&self) -> Facts {
         let options = ObserveOptions { for_checks: false, ..self.observe_options() };
         let mut facts = self.backend().observe(&options).await;
@@ -271,7 +271,7 @@ impl LiveDriver {
         facts
     }
 
-    /// The same for servers that are starting: they are asked no more than the verdict on the quorum needs.
+    /// Observes servers that are starting: they are asked no more than the verdict on the quorum needs.
     pub(super) async fn observe_starting_members(&self) -> Facts {
         if let Ok(zookeeper) = self.zookeeper() {
             let facts = zookeeper.observe_client_ports(&self.observe_options()).await;

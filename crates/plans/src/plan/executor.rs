@@ -107,7 +107,7 @@ pub trait Driver {
 
 /// What a step relies on.
 pub enum StepWatch<'a> {
-    /// The quorum.
+    /// An upkeep step relies on the quorum.
     Upkeep { holds_unchanged_member: bool },
     /// The effects of earlier steps. `current`: the step itself, once its action is over.
     Recovery { done: Vec<&'a Step>, current: Option<&'a Step> },
@@ -126,7 +126,7 @@ async fn run_watched<T>(
     }
 }
 
-/// What a look gave.
+/// The result of checking a condition.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum CheckResult {
     Yes,
@@ -191,7 +191,7 @@ impl<'a> Executor<'a> {
         Ok(())
     }
 
-    /// Before any effect is looked at: without that member, the others may not answer.
+    /// Runs before any effect is checked: without the held member, the others may not answer.
     async fn start_held_again(&self, consent: &Consent) -> Result<(), ExecutionError> {
         let is_open = !journal::is_over(self.journal.lines());
         let is_done = |step: &&Step| is_open && self.journal.step_progress(&step.id) == StepProgress::Done;

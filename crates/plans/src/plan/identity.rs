@@ -39,12 +39,12 @@ pub fn identify_cluster(common: &CommonFacts) -> String {
 }
 
 impl Plan {
-    /// That of the old cluster. `None` if no server has told it.
+    /// The id of the old cluster. `None` if no server has told it.
     pub fn find_shown_old_id(&self) -> Option<&str> {
         Some(self.cluster_id.as_str()).filter(|id| self.is_id_of_servers(id))
     }
 
-    /// That of the recovered cluster. `None` if no server has told it.
+    /// The id of the recovered cluster. `None` if no server has told it.
     pub fn find_shown_cluster_id(&self) -> Option<&str> {
         self.new_cluster_id.as_deref().filter(|id| self.is_id_of_servers(id))
     }

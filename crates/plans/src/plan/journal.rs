@@ -46,7 +46,7 @@ fn first_format() -> u32 {
 }
 
 impl JournalLine {
-    /// In the current version.
+    /// Creates a line in the current version of the journal format.
     pub fn new(seq: u64, time: Timestamp, prev: String, record: JournalRecord) -> JournalLine {
         JournalLine { format: JOURNAL_FORMAT.version(), seq, time, prev, record }
     }
@@ -151,7 +151,7 @@ pub enum JournalError {
     /// Something in it is not as it was written.
     #[error("line {line} of the journal is damaged: {why}")]
     Damaged {
-        /// From 1.
+        /// The line number, counted from 1.
         line: u64,
         why: String,
     },
@@ -172,7 +172,7 @@ pub enum JournalError {
 
 /// Where lines are kept.
 pub trait JournalStorage {
-    /// All of it.
+    /// Reads the whole journal.
     fn read(&mut self) -> Result<Vec<u8>, JournalError>;
     /// Adds to the end; it survives a power cut when this returns.
     fn append(&mut self, bytes: &[u8]) -> Result<(), JournalError>;
@@ -231,7 +231,6 @@ impl Journal {
         recorded_plan(&self.lines)
     }
 
-    /// Every line.
     pub fn lines(&self) -> &[JournalLine] {
         &self.lines
     }

@@ -66,7 +66,7 @@ pub fn list_leftovers(lines: &[JournalLine]) -> Vec<Leftover> {
     known.chain(found.iter().cloned()).collect::<BTreeSet<_>>().into_iter().collect()
 }
 
-/// The same without the markers, sorted by host.
+/// The leftovers without the markers, sorted by host.
 pub fn list_old_data(lines: &[JournalLine]) -> Vec<Leftover> {
     let Some(plan) = journal::recorded_plan(lines) else { return Vec::new() };
     list_leftovers(lines).into_iter().filter(|left| is_old_data(&left.path, &plan.run_id)).collect()

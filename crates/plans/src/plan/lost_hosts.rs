@@ -27,7 +27,7 @@ impl LiveDriver {
         matches!(answer, Err(HostError::Unreachable { .. } | HostError::TimedOut { .. }))
     }
 
-    /// Those of these members whose servers answer.
+    /// Selects the members whose servers answer.
     pub async fn find_answering<'a>(&self, members: &[&'a MemberPlan]) -> Vec<&'a MemberPlan> {
         let facts = self.observe_quorum().await;
         let is_live = |planned: &&MemberPlan| {

@@ -57,7 +57,7 @@ pub struct ChangeResult {
 pub struct MadeChange {
     /// Who is a member afterwards.
     pub members: ListedMembers,
-    /// Of a member that was added.
+    /// The id of a member that was added.
     pub id: Option<String>,
 }
 

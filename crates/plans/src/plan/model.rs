@@ -56,13 +56,13 @@ pub(crate) fn test_consent() -> Consent {
 /// What happens to the n-th action.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Fault {
-    /// It never arrives.
+    /// The request never arrives.
     RequestLost(usize),
     /// It is done, but the answer is lost.
     AnswerLost(usize),
 }
 
-/// Hosts and clusters.
+/// The state of the model's hosts and clusters.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ModelState {
     /// Which part of each data directory `paths` has.
@@ -79,12 +79,12 @@ pub struct ModelState {
     /// Writes of clients to the new cluster.
     pub(crate) client_writes: u64,
     pub(crate) backend: BackendKind,
-    /// Of the old cluster.
+    /// The number of voters in the old cluster.
     pub(crate) voters: usize,
     pub(crate) free_bytes: u64,
     /// The logs at some of `paths`. Empty in tests that do not follow writes.
     pub(crate) replicas: BTreeMap<PathBuf, Replica>,
-    /// Those of `running` that do not answer.
+    /// The servers in `running` that do not answer.
     pub(crate) stalled: BTreeSet<PathBuf>,
     pub(crate) leaders: BTreeSet<PathBuf>,
     /// Chooses among the servers that can win the next election.
@@ -180,7 +180,7 @@ impl ModelState {
         self.running_cluster(url).filter(|_| !self.stalled.contains(&find_data_dir(url))).map(str::to_owned)
     }
 
-    /// The same, also if it does not answer.
+    /// The cluster that a member runs in, even if the member does not answer.
     pub(crate) fn running_cluster(&self, url: &str) -> Option<&str> {
         let dir = find_data_dir(url);
         self.cluster_at(&dir).filter(|_| self.running.contains(&dir))

@@ -46,7 +46,7 @@ pub struct OpenUpkeep {
     pub ways_on: Vec<Advice>,
 }
 
-/// Those of this cluster on which no process works. None if they cannot be read.
+/// The unfinished upkeep runs of this cluster on which no process works. Empty if the runs cannot be read.
 pub fn find_open_upkeep(run_dirs: &RunDirs, target: &Target) -> Vec<OpenUpkeep> {
     let unfinished = run_dirs.find_unfinished().unwrap_or_default().intact.into_iter();
     let own = unfinished.filter(|(run, plan)| {
@@ -70,7 +70,7 @@ pub fn refuse_newer_run(run_dirs: &RunDirs, name: &str, cluster_id: Option<&str>
     }
 }
 
-/// Also one whose journal cannot be read.
+/// An unfinished run counts even if its journal cannot be read.
 pub fn has_own_run(run_dirs: &RunDirs, target: &Target) -> Result<bool, Failure> {
     let unfinished = run_dirs.find_unfinished()?;
     Ok(unfinished.intact.iter().any(|(_, plan)| plan.is_of(target))
@@ -143,7 +143,7 @@ fn find_unfinished_run(run_dirs: &RunDirs, target: &Target, verb: &'static str) 
         if let Some(unreadable) = unfinished.find_unreadable(&target.name, None) {
             return Err(unreadable.to_failure());
         }
-        // Of another cluster, or of this one under another name: what is wrong with it is said later.
+        // A run may be of another cluster, or of this one under another name: what is wrong with it is said later.
         runs = unfinished.intact.iter().collect();
         if let Some(unreadable) = unfinished.unreadable.first().filter(|_| runs.is_empty()) {
             return Err(unreadable.to_failure());
@@ -193,7 +193,7 @@ pub fn is_held_elsewhere(stored: &StoredRun, run_dirs: &RunDirs) -> bool {
         || stored.entry.records.len() > lines.len()
 }
 
-/// Writes the plan down.
+/// Writes the plan to the directory of its run, and begins the journal.
 pub fn begin_journal(plan: &Plan, run_dirs: &RunDirs, now: Timestamp) -> Result<Journal, Failure> {
     let dir = run_dirs.run_dir(&plan.run_id);
     let file = JournalFile::lock(&dir).map_err(journal_failure)?;

@@ -14,7 +14,7 @@ impl Plan {
                 && target.endpoints.iter().any(|url| self.has_url(url))
     }
 
-    /// Not for a namesake: a cluster of another system, or one on other servers.
+    /// False for a namesake: a cluster of another system, or one on other servers.
     pub fn has_name_of(&self, target: &Target) -> bool {
         self.cluster == target.name
             && self.backend == target.backend.name()
@@ -58,7 +58,7 @@ fn strip_scheme(url: &str) -> &str {
     url.split_once("://").map_or(url, |(_, address)| address)
 }
 
-/// Without the user that logs in.
+/// The name of the host, without the user that logs in.
 fn name_machine(host: &HostSpec) -> String {
     host.name().rsplit('@').next().unwrap_or_default().to_owned()
 }

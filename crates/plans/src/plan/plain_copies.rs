@@ -13,10 +13,10 @@ use std::ffi::OsStr;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// In the directory of a run: the public keys of the identity with which its backup was read.
+/// The file in the directory of a run that has the public keys of the identity with which its backup was read.
 const RECIPIENTS_FILE: &str = "recipients.txt";
 
-/// For a cluster without `encrypt_to`. Another process may end the run, and needs no identity for that.
+/// Stores the recipients for a cluster without `encrypt_to`. Another process may end the run, and needs no identity for that.
 pub fn store_recipients(run_dir: &Path, public_keys: &[String]) -> io::Result<()> {
     if public_keys.is_empty() {
         return Ok(());

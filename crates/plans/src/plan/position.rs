@@ -22,9 +22,9 @@ pub(crate) struct CopyReader<'a> {
 
 /// What the names of the files show.
 struct CopyFiles {
-    /// Oldest first.
+    /// The log files, oldest first.
     logs: Vec<PathBuf>,
-    /// Of the newest snapshot, which can be newer than the log.
+    /// The position of the newest snapshot, which can be newer than the log.
     snapshot: Position,
 }
 
@@ -179,7 +179,7 @@ pub(crate) async fn find_first_transaction(
     Ok(reader.next_record().and_then(Result::ok).map(|record| record.header))
 }
 
-/// Continues after damage.
+/// Reading continues after damage.
 async fn read_transactions(
     host: &dyn Host,
     log: &Path,

@@ -1,9 +1,9 @@
-//! Why no plan is made. Nothing was changed, and each says what to do instead.
+//! The reasons why no plan is made. Nothing was changed, and each refusal says what to do instead.
 
 use crate::advice::Advice;
 use crate::failure::Failure;
 
-/// Why.
+/// The reason why no plan is made.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{why}")]
 pub struct Refusal {
@@ -29,7 +29,7 @@ pub struct StoppedMembers {
     pub as_dead: crate::advice::Repeat,
 }
 
-/// The rules, by name.
+/// The rules by which a plan can be refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RefusalRule {
     HasQuorum,
@@ -69,7 +69,7 @@ pub enum RefusalRule {
     OtherCluster,
     /// The snapshot goes further than a member, but does not continue its data.
     OtherLineage,
-    /// That is neither proven nor disproven.
+    /// It is neither proven nor disproven that the snapshot continues the data of a member.
     UnprovenLineage,
     /// Data that is to be deleted is mounted, or a server has it.
     InUse,

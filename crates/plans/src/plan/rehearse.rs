@@ -43,7 +43,7 @@ impl StepRehearsal {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "verdict", rename_all = "kebab-case")]
 pub enum RehearsalResult {
-    /// Its effect is there already.
+    /// The step's effect is there already.
     AlreadyTrue,
     /// Everything it needs is so, or will be through the steps before it.
     Ready {
@@ -55,12 +55,12 @@ pub enum RehearsalResult {
     /// It cannot be seen whether it could be done.
     Unseen {
         what: String,
-        /// Why it cannot be seen.
+        /// Why the check is not possible.
         why: String,
     },
 }
 
-/// Goes through the plan.
+/// Rehearses the steps of the plan in order.
 pub async fn rehearse(plan: &Plan, driver: &dyn Driver) -> Vec<StepRehearsal> {
     let mut rehearsed = Vec::new();
     for (at, step) in plan.steps.iter().enumerate() {

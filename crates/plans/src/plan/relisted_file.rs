@@ -24,7 +24,7 @@ pub(super) async fn relist_file(path: &Path, lines: &[String]) -> Result<Option<
     written.with_context(|| format!("cannot replace the member list in {}", path.display()))
 }
 
-/// As a server writes it: with the role of each, and with version 0 for a list in zoo.cfg.
+/// Formats the list as a server writes it: with the role of each server, and with version 0 for a list in zoo.cfg.
 fn format_list(lines: &[String]) -> String {
     let format_line = |line: &String| {
         let line: String = line.split_whitespace().collect();

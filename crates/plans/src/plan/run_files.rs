@@ -48,7 +48,7 @@ pub struct RunFiles {
     pub data: BTreeSet<String>,
     /// What they are called after: the data directory, or its part that the run renamed.
     pub data_name: PathBuf,
-    /// Of the log, where the run renamed that on its own.
+    /// What the run has left of the log, if the run renamed that on its own.
     pub log: BTreeSet<String>,
     pub log_name: PathBuf,
     /// What the copy of its journal is called after. That copy is not among `data`.
@@ -90,7 +90,7 @@ pub async fn find_runs_beside(
     Ok(group_by_run(data, log))
 }
 
-/// The same with the runs that have only a copy of their journal there, and without the log.
+/// Like [`find_runs_beside`], but includes the runs that have only a copy of their journal there, and ignores the log.
 pub(crate) async fn find_all_beside(
     host: &dyn Host,
     dir: &Path,
@@ -115,7 +115,7 @@ pub(crate) fn data_names(dir: &Path) -> Vec<PathBuf> {
     PARTS.iter().map(|part| join_part(dir, Path::new(part))).collect()
 }
 
-/// The same of a log: its directory, or what is in it where that is a mount point.
+/// What the names that runs leave of a log may begin with: its directory, or what is in it where that is a mount point.
 fn log_names(wal_dir: &Path) -> Vec<PathBuf> {
     vec![wal_dir.to_owned(), wal_dir.join(LOG_IN_MOUNT)]
 }

@@ -18,7 +18,7 @@ pub struct RunDirs {
 }
 
 impl RunDirs {
-    /// In this directory: a drill's own.
+    /// Keeps the runs in `dir`, such as the directory of a drill.
     pub fn new(dir: PathBuf) -> RunDirs {
         RunDirs { dir }
     }
@@ -71,7 +71,7 @@ impl RunDirs {
         }
     }
 
-    /// That another process works on this run; `None` when none does.
+    /// The failure that says that another process works on this run; `None` when none does.
     pub fn find_busy_process(&self, run: &str, plan: &Plan, target: &str) -> Option<Failure> {
         let journal = trust::open_regular(&self.run_dir(run).join(JOURNAL_FILE)).ok()?;
         if !matches!(journal.try_lock_shared(), Err(TryLockError::WouldBlock)) {

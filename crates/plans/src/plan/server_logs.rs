@@ -47,7 +47,7 @@ pub(crate) async fn find_consul_snapshot(
     Ok(newest.map(|(parsed, name)| (parsed.index, dir.join(name))))
 }
 
-/// Of the state from which a server of Consul or Vault starts, before it applies its log.
+/// Reads the position of the state from which a server of Consul or Vault starts, before it applies its log.
 pub(super) async fn read_state_position(
     host: &dyn Host,
     backend: BackendKind,

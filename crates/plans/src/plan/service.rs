@@ -77,7 +77,7 @@ pub(crate) async fn check_idle(
     Ok(at_work.map_or(CheckResult::Yes, CheckResult::No))
 }
 
-/// With what to do about it.
+/// Turns the error into one that says what to do about it.
 pub(crate) fn add_advice(error: ServiceError) -> ErrorChain {
     match &error {
         ServiceError::StillRunning { .. } | ServiceError::Host(HostError::TimedOut { .. }) => {

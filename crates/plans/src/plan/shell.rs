@@ -12,7 +12,7 @@ pub fn path_text(path: &Path) -> String {
     path.display().to_string()
 }
 
-/// Data as one word.
+/// Quotes data as one shell word.
 pub fn quote_word(text: &str) -> String {
     shell_join(&[text.to_owned()])
 }

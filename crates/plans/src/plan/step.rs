@@ -63,7 +63,6 @@ pub enum Phase {
 }
 
 impl Phase {
-    /// Its word.
     pub fn name(self) -> &'static str {
         match self {
             Phase::Triage => "triage",

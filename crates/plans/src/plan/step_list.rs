@@ -1,4 +1,4 @@
-//! How planners add steps.
+//! The list to which planners add steps.
 
 use super::{AnyOperation, Phase, Step, Undo};
 

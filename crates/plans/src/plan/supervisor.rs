@@ -26,10 +26,10 @@ pub trait Supervisor {
     /// A line of progress. Text from servers in it is not escaped.
     fn notify(&self, line: &str);
 
-    /// Of the keys of a step. The display ends when all are done.
+    /// Shows the progress through the keys of a step. The display ends when all are done.
     fn show_progress(&self, _done: usize, _total: usize) {}
 
-    /// As `check --before-restart`. Findings of the checks in `skipped` do not forbid the restart.
+    /// Judges as `check --before-restart` does. Findings of the checks in `skipped` do not forbid the restart.
     fn judge_restart(&self, facts: Facts, member: &str, skipped: &[String]) -> CheckResult;
 
     /// Why a finding forbids one of these changes, which are made one after the other.

@@ -48,7 +48,7 @@ impl UndoneRestore {
         format!("the newest backup has the data that run {} restored, and that run was rolled back", self.run)
     }
 
-    /// For `snapshot restore`.
+    /// The refusal for `snapshot restore`.
     pub fn refuse_keys(&self) -> Failure {
         let time = format_rfc3339(self.began_at);
         Failure::refused(self.describe())

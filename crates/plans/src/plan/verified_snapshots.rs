@@ -44,7 +44,7 @@ struct FileIdentity {
     size: u64,
     /// Nanoseconds since 1970.
     modified: i128,
-    /// The same of what is known about it: a change of its content cannot hide behind a time that was set back.
+    /// The time of the last status change, in nanoseconds since 1970. It reveals a change of the content even if `modified` was set back.
     changed: i128,
 }
 

@@ -21,13 +21,13 @@ const STOPPED_LIMIT: Duration = Duration::from_secs(4);
 /// Something that an earlier step has brought about, and that the next ones need.
 struct WatchedEffect {
     condition: AnyCondition,
-    /// Of a server that the run has started. No recovery ends without it.
+    /// The host of a server that the run has started. No recovery ends without it.
     host: Option<String>,
     /// Set while that host does not answer.
     silent_until: Option<Deadline>,
-    /// For how long it may be false.
+    /// How long the condition may be false.
     grace: Duration,
-    /// Set while it is.
+    /// Set while the condition is false.
     until: Option<Deadline>,
 }
 

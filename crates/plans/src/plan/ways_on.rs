@@ -11,11 +11,11 @@ use jiff::Timestamp;
 
 const WAIT_FOR_HOLDER: &str = "try again when that run has ended, or ask its operator to stop it";
 
-/// Which way.
+/// The way in which a plan is executed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RunMode {
     Run,
-    /// From where it was.
+    /// Continues from where the run stopped.
     Resume,
     Rollback,
     /// Back as far as a new plan needs, after a host of a recovery is lost.
@@ -43,7 +43,7 @@ impl RunMode {
 }
 
 pub struct StoppedRun<'a> {
-    /// Without the members that its journal names as lost.
+    /// The plan, without the members that its journal names as lost.
     pub plan: &'a Plan,
     pub way: RunMode,
 }
@@ -99,7 +99,7 @@ impl StoppedRun<'_> {
         ways.into_iter().fold(Failure::new(kind, stop), Failure::hint)
     }
 
-    /// That of a step that renames old data while the new cluster serves.
+    /// The command of a step that renames old data while the new cluster serves.
     fn find_command_after_start(&self, id: &str) -> Option<HostCommand> {
         let mut later = self.plan.steps.iter().skip_while(|step| step.phase != Phase::Start);
         let step = later.find(|step| step.id == id && step.phase == Phase::Swap)?;
@@ -107,7 +107,7 @@ impl StoppedRun<'_> {
         Some(HostCommand { host: step.host.clone(), as_root: false, line })
     }
 
-    /// That of a step that starts a server. The first voter must not lose its hold: a resumed run starts it by itself.
+    /// The command of a step that starts a server. The first voter must not lose its hold: a resumed run starts it by itself.
     fn find_start_command(&self, id: &str) -> Option<HostCommand> {
         let step = self.plan.find_step(id).filter(|step| !step.starts_until_reboot())?;
         let AnyOperation::StartService(start) = &step.action else { return None };
@@ -121,7 +121,7 @@ impl StoppedRun<'_> {
         })
     }
 
-    /// That of a step that stops a server.
+    /// The command of a step that stops a server.
     fn find_stop_command(&self, id: &str) -> Option<HostCommand> {
         let step = self.plan.find_step(id)?;
         let AnyOperation::StopService(stop) = &step.action else { return None };

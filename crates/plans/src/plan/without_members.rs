@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 
 struct LostMembers<'a> {
     members: Vec<&'a MemberPlan>,
-    /// Those that no other member uses.
+    /// The hosts that no other member uses.
     hosts: Vec<&'a str>,
     /// Client URL of the member that is asked in their place.
     substitute: Option<&'a String>,
@@ -44,7 +44,7 @@ impl Plan {
             || self.steps.iter().any(|step| self.find_step_member(step) == Some(member))
     }
 
-    /// Its hash is that of the whole plan.
+    /// The hash of the result is that of the whole plan.
     #[must_use]
     pub fn without_members(&self, names: &[String]) -> Plan {
         if names.is_empty() {
@@ -98,7 +98,7 @@ impl Plan {
     }
 }
 
-/// That the server which this step starts has got no data. `None` if the plan does not say where its log is.
+/// The condition that the server which this step starts has got no data. `None` if the plan does not say where its log is.
 fn require_empty_copy(step: &Step) -> Option<AnyCondition> {
     let data_dir = &step.action.find_start()?.service.trace.path;
     let mut servers = step.undo_pre.iter().flat_map(|condition| match condition {

@@ -20,7 +20,7 @@ impl Situation {
         plan.with_hash()
     }
 
-    /// Also those that the recovery does not use: an application that only they have loses all its keys.
+    /// Includes the states that the recovery does not use: an application that only they have loses all its keys.
     pub(super) fn list_read_states(&self) -> Vec<&Landmarks> {
         let mut states = Vec::from_iter(self.read_backup_copy().and_then(|backup| backup.keys));
         for site in self.sites.values() {

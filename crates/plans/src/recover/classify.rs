@@ -21,7 +21,7 @@ pub(super) struct LeftMembers<'a> {
     pub(super) answering: Vec<&'a Member>,
     /// Members that do not answer, and whose disks are intact. Empty if the data is replaced.
     pub(super) disks: Vec<&'a Member>,
-    /// Those that the operator has called dead.
+    /// The members that the operator has called dead.
     pub(super) assumed: Vec<&'a Member>,
 }
 
@@ -31,12 +31,12 @@ enum Silence<'a> {
     /// With it, the cluster may need no recovery. The text says why its disk was not read, if it was not.
     Startable(Option<String>),
     Runs(&'a Site),
-    /// Its machine has started so many seconds ago.
+    /// The member's machine started this many seconds ago.
     AboutToStart(&'a Site, u64),
     /// Another member reports that it waits for a leader.
     WaitsUnseen,
     HasOtherHistory,
-    /// Why its host cannot be asked.
+    /// Why the member's host cannot be asked.
     Unseen(String),
 }
 

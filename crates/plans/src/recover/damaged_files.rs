@@ -18,7 +18,7 @@ const COPIED_DATA: &str = "damaged-data";
 const COPIED_LOG: &str = "damaged-log";
 
 impl Situation {
-    /// For the only disk that is left.
+    /// The advice for the only disk that is left.
     pub(super) fn advise_to_salvage(&self, site: &Site) -> Advice {
         Advice::from(
             "Keep its server from starting again: each failed start can destroy more. If another disk is left, add `host`, \
@@ -27,15 +27,15 @@ impl Situation {
         .and(self.offer_salvage("If not, rescue what this one has: ", site, use_salvaged_file(site)))
     }
 
-    /// For a disk that goes further than the source. Without `--replace-data`, the rescued snapshot is used only if it is proven to
-    /// continue the data of the others.
+    /// The advice for a disk that goes further than the source. Without `--replace-data`, the rescued snapshot is used only if it is proven
+    /// to continue the data of the others.
     pub(super) fn advise_to_try_disk(&self, site: &Site) -> Advice {
         self.offer_salvage("Rescue what it has: ", site, use_salvaged_file(site)).and(
             "If that is refused, accept this hazard, and take missing keys from the rescued snapshot afterwards.",
         )
     }
 
-    /// For a server that answers. Files that a server writes to can look damaged, so only the operator gives them up.
+    /// The refusal for a server that answers. Files that a server writes to can look damaged, so only the operator gives them up.
     pub(super) fn refuse_damaged_survivor(&self, member: &Member, site: &Site, why: &str) -> Refusal {
         let is_intact = |(name, site): (&String, &Site)| self.judge_disk(name, site) == DiskContent::Intact;
         let instead = match (self.sites.iter().any(is_intact), is_in_container(site)) {

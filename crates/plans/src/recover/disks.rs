@@ -13,9 +13,9 @@ pub(super) const MIN_FREE_BYTES: u64 = 1 << 20;
 pub(super) enum DiskContent {
     /// No write of any cluster.
     Empty,
-    /// Why no server starts on it.
+    /// The disk is damaged; the text says why no server starts on it.
     Damaged(String),
-    /// Why it is not known. It is never counted as lost.
+    /// The content is unknown; the text says why. Such a disk is never counted as lost.
     Unread(String),
     Intact,
 }
@@ -33,7 +33,7 @@ impl Site {
         self.disk.known()?.as_ref()?.copy.known().map(AsRef::as_ref)
     }
 
-    /// Bytes of its data.
+    /// The size of the member's data in bytes.
     pub(super) fn data_bytes(&self) -> u64 {
         let disk = self.disk.known().and_then(Option::as_ref);
         disk.map_or(0, |disk| disk.db_bytes) + self.vault.database_bytes.unwrap_or_default()

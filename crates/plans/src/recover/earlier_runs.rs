@@ -17,7 +17,7 @@ use std::time::Duration;
 pub(super) const TAKE_OVER: &str =
     "To take it over, use `quorate recover resume` or `quorate recover rollback`.";
 
-/// Time for one host.
+/// The time limit for one host.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(5);
 /// Size limit of a `begun` file in bytes.
 const MARK_LIMIT: u64 = 64 << 10;
@@ -52,7 +52,7 @@ pub struct UnfinishedRun {
 /// The leftovers of all members that could be reached.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct EarlierRuns {
-    /// Those that are not known to be over.
+    /// The runs that are not known to be over.
     pub unfinished: Vec<UnfinishedRun>,
     /// Ids of those that are.
     pub over: Vec<String>,
@@ -60,7 +60,7 @@ pub struct EarlierRuns {
     pub seen: Vec<String>,
     /// Ids of those that were rolled back.
     pub rolled_back: BTreeSet<String>,
-    /// Those of the unfinished ones that a newer quorate began.
+    /// The unfinished runs that a newer quorate began.
     pub newer: Vec<NewerRun>,
     /// For each cluster that a run has made, the id of the cluster that it replaced.
     pub replaced: BTreeMap<String, String>,

@@ -11,9 +11,9 @@ use std::path::{Path, PathBuf};
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct FetchedFiles {
     pub(super) member: String,
-    /// Its directory `raft`.
+    /// The fetched `raft` directory.
     pub(super) log: PathBuf,
-    /// Of Vault.
+    /// The database, which only Vault has.
     pub(super) database: Option<PathBuf>,
     pub(super) end: Position,
     pub(super) bytes: u64,

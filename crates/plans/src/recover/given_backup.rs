@@ -114,8 +114,8 @@ impl ReadBackup {
         Ok(Some(FileFacts::Etcd(Box::new(given.copy.clone()))))
     }
 
-    /// Of a ZooKeeper backup. Its manifest lacks the members that did not answer, and its first snapshot has no list. Only
-    /// a server of an ensemble has epochs.
+    /// Counts the servers of a ZooKeeper backup. Its manifest lacks the members that did not answer, and its first snapshot has no list.
+    /// Only a server of an ensemble has epochs.
     pub(super) fn count_servers(&self) -> Option<usize> {
         let FileFacts::Zookeeper(files) = &self.files.as_ref()?.files else { return None };
         let is_standalone = files.kind == ZookeeperFilesKind::DataDirectory && files.epochs.is_none();
@@ -154,7 +154,7 @@ impl ReadBackup {
     }
 }
 
-/// That of the run which has saved this file before it replaced the data.
+/// The plan of the run which has saved this file before it replaced the data.
 pub(super) fn find_saving_plan(path: &Path) -> Option<Plan> {
     let lines = read_journal(&path.parent()?.parent()?.join(JOURNAL_FILE)).ok()?;
     recorded_plan(&lines)

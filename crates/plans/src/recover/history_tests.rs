@@ -133,7 +133,7 @@ impl History<'_> {
         self.note_promises(state);
     }
 
-    /// From the best disk that is in its place. quorate would refuse beside an unfinished run: then it is done by hand.
+    /// Recovers from the best disk that is in its place. quorate would refuse beside an unfinished run: then it is done by hand.
     fn recover_as_other_operator(&mut self, state: &mut ModelState) {
         let known: Vec<&ModelMember> = self.members.iter().filter(|one| one.fate != Fate::LeftOut).collect();
         let best =

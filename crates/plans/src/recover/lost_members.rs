@@ -92,7 +92,7 @@ pub(super) fn advise_to_use_backup(disks: impl Into<Advice>) -> Advice {
         .and(Advice::offer("If no disk is left, add a backup with --snapshot FILE: ", backup).say("."))
 }
 
-/// For a backup that has less than a member.
+/// The advice for a backup that has less than a member.
 pub(super) fn advise_to_omit_backup(words: &'static str) -> Advice {
     let repeat = Repeat::without("--snapshot")
         .and_without("--allow-foreign-snapshot")
@@ -426,7 +426,7 @@ pub(super) fn check_startable_members(
 }
 
 impl Situation {
-    /// With the names that the operator has given already.
+    /// The repeated command keeps the names that the operator has given already.
     pub(super) fn repeat_with_dead<'a>(&'a self, names: impl IntoIterator<Item = &'a String>) -> Repeat {
         let given = || self.named_containers.iter().chain(&self.assumed_dead);
         Repeat::with(

@@ -16,7 +16,7 @@ pub type OpenDriver<'a> = dyn Fn(&Plan) -> Result<LiveDriver, Failure> + 'a;
 /// A run, and the members that it does without.
 pub struct NarrowedRun {
     pub plan: Plan,
-    /// Those that its journal does not name yet.
+    /// The lost members that the run's journal does not name yet.
     pub newly_lost: Vec<String>,
     pub lost: Vec<String>,
 }

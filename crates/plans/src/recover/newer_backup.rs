@@ -217,7 +217,7 @@ impl Situation {
         Some(NewerBackup { place, end, comparison, follows_undone_run })
     }
 
-    /// For a backup that the operator has named. Only `--replace-data` says that the cluster is to go back in time.
+    /// Applies to a backup that the operator has named. Only `--replace-data` says that the cluster is to go back in time.
     pub(super) fn find_later_moment(
         &self,
         place: &Path,
@@ -240,7 +240,7 @@ impl Situation {
     }
 }
 
-/// For members that only have to be started. If a backup has later writes, their disks were put back in time.
+/// Applies to members that only have to be started. If a backup has later writes, their disks were put back in time.
 pub(super) fn refuse_to_start(
     backend: BackendKind,
     stopped: &StoppedMembers,

@@ -10,9 +10,9 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, Clone)]
 pub struct PackedBackup {
-    /// Of the packed file, hex.
+    /// The SHA-256 of the packed file, in hex.
     sha256: String,
-    /// Of the file or directory in it. ZooKeeper goes by this name.
+    /// The name of the file or directory in the packed file. ZooKeeper goes by this name.
     name: PathBuf,
     unpacked_bytes: u64,
 }

@@ -80,7 +80,7 @@ pub(super) fn build_plan(seen: &Situation) -> Result<Plan, Refusal> {
         }
         BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {
             check_quorum_state(situation, common)?;
-            // Before the members: while the kubelet pauses, the server that is left looks lost.
+            // The probes are checked before the members: while the kubelet pauses, the server that is left looks lost.
             reseed::check_liveness_probes(situation)?;
             let left = classify(&destination)?;
             (reseed::draft_plan(situation, common, &mut destination, &left)?, left.assumed)
@@ -98,7 +98,7 @@ pub(super) fn build_plan(seen: &Situation) -> Result<Plan, Refusal> {
     Ok(plan.with_hash())
 }
 
-/// Before the quorum is judged: a slow host also leaves that unknown, and is not a dead one.
+/// Runs before the quorum is judged: a slow host also leaves that unknown, and is not a dead one.
 fn check_hosts(
     situation: &Situation,
     common: &CommonFacts,

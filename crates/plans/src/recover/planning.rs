@@ -41,7 +41,7 @@ pub const QUERY_TIMEOUT: Duration = Duration::from_secs(5);
 /// Present data can be saved only with a leader.
 const ELECTION_WAIT: Duration = Duration::from_secs(15);
 
-/// Why there is no plan.
+/// The reason why no recovery was planned.
 #[derive(Debug)]
 pub enum PlanningError {
     Refused(Refusal),
@@ -224,7 +224,7 @@ plan.purpose.noun()
     }
 }
 
-/// That comes before every other obstacle, also one that keeps the members from being seen.
+/// The refusal for a distribution comes before every other obstacle, also one that keeps the members from being seen.
 pub fn leave_to_distribution(
     planned: Result<RecoveryPlan, PlanningError>,
     target: &Target,

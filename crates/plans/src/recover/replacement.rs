@@ -16,7 +16,7 @@ use crate::transport::Deadline;
 use std::fmt;
 use std::time::Duration;
 
-/// For the machine of the new member.
+/// The time limit for the machine of the new member.
 const MACHINE_TIMEOUT: Duration = Duration::from_secs(15);
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -51,7 +51,7 @@ pub fn parse_replacement(text: &str) -> Result<GivenReplacement, ErrorChain> {
     }
 }
 
-/// As it is typed.
+/// Formats the replacement as the operator types it.
 impl fmt::Display for GivenReplacement {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}={},{}", self.old, self.name, self.peer_url)?;

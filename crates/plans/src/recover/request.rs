@@ -80,7 +80,7 @@ impl<'a> RecoveryRequest<'a> {
         }
     }
 
-    /// Without a backup.
+    /// Builds the operator's input without a backup.
     pub(super) fn to_input(self, dead: &'a [String], replacements: &'a [Replacement]) -> OperatorInput<'a> {
         OperatorInput {
             dead,

@@ -66,14 +66,14 @@ impl<'a> SharedRuns<'a> {
         block_on(async { check_sudo(&self.open_hosts(), declared).await }).ok()?.err()
     }
 
-    /// Only to be shown.
+    /// The plan that this returns is only for display.
     pub fn read_plan(&self, stored: &StoredRun) -> Result<Result<Plan, ErrorChain>, Failure> {
         let read =
             block_on(async { open_store(self.target, &self.open_hosts(), None).read_plan(stored).await })?;
         Ok(read.and_then(|bytes| stored.parse_plan(&bytes)))
     }
 
-    /// Changes nothing.
+    /// Adopting a run changes nothing.
     pub fn adopt(
         &self,
         stored: &StoredRun,

@@ -16,7 +16,7 @@ use jiff::Timestamp;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-/// All of it.
+/// Everything from which a recovery is planned.
 #[derive(Debug, Clone)]
 pub struct Situation {
     pub run_id: String,
@@ -47,7 +47,7 @@ pub struct Situation {
     pub abandoned: Option<AbandonedRun>,
     /// Members that have started without their data. They are stopped first, and what they have is not used.
     pub given_up: Vec<String>,
-    /// Those of them whose disks are of another cluster.
+    /// The given-up members whose disks are of another cluster.
     pub other_disks: OtherDisks,
     /// Whether the members in `given_up` serve, or answer as another cluster. Then no answer counts, and the plan is made from the disks.
     pub ends_quorum: bool,
@@ -57,7 +57,7 @@ pub struct Situation {
     pub account: Option<(String, crate::target::Secret)>,
     /// Whether a client certificate is given.
     pub has_certificate: bool,
-    /// By name: members whose host is known.
+    /// The sites of the members whose host is known, by member name.
     pub sites: BTreeMap<String, Site>,
     /// By name: members with a host that have no site, and the keys of the config file that they lack.
     pub missing_keys: BTreeMap<String, Vec<&'static str>>,
@@ -67,7 +67,7 @@ pub struct Situation {
     pub program_here: Observed<(PathBuf, String)>,
     /// A backup that is to be used instead of what is left, where a recovery reseeds.
     pub files_backup: Option<GivenBackup>,
-    /// Of that backup, or of the snapshot of etcd.
+    /// The origin of `files_backup`, or of the etcd snapshot.
     pub backup_origin: Option<BackupOrigin>,
     /// Whether the operator wants the backup although members have newer data, or serve.
     pub replaces_data: bool,
@@ -77,7 +77,7 @@ pub struct Situation {
     pub bump: u64,
     /// Whether the plan must do without what only quorate can do.
     pub for_scripts: bool,
-    // Those of the other systems are empty.
+    // The fields of the other systems are empty.
     pub etcd: EtcdSituation,
     pub zookeeper: ZookeeperSituation,
     pub consul: ConsulSituation,
@@ -97,7 +97,7 @@ pub struct EtcdSituation {
 pub struct ZookeeperSituation {
     /// What the files of ZooKeeper servers hold, by member.
     pub server_files: BTreeMap<String, Observed<Box<ZookeeperFiles>>>,
-    /// By member. They show whether the servers that answer have started without the data of a stopped one.
+    /// The times of each member's log. They show whether the servers that answer have started without the data of a stopped one.
     pub log_times: BTreeMap<String, crate::copies::LogTimes>,
     /// Whether only a `zoo.cfg` or the backup has shown who the members are. A run asks the servers, so it cannot see that their quorum is lost.
     pub is_listed_by_files: bool,

@@ -37,7 +37,7 @@ pub trait PlanningWork {
     fn confirm_dead_members(&self, refusal: &Refusal) -> Result<bool, Failure>;
 }
 
-/// Also returns the copies of the backup that the plan needs.
+/// Returns the plan, and the copies of the backup that the plan needs.
 pub fn choose_plan(
     target: &Target,
     request: RecoveryRequest<'_>,
@@ -121,14 +121,14 @@ struct Planner<'a> {
     replacements: &'a [Replacement],
     here: &'a Surroundings<'a>,
     work: &'a dyn PlanningWork,
-    /// Also those that the operator has confirmed at the prompt.
+    /// The dead members, including those that the operator has confirmed at the prompt.
     dead: Vec<String>,
     /// Why the last plan was refused.
     refusal: Option<Refusal>,
 }
 
 impl Planner<'_> {
-    /// Those that the last refusal asks the operator to start.
+    /// The members that the last refusal asks the operator to start.
     fn find_stopped_members(&self) -> Option<Box<StoppedMembers>> {
         self.refusal.iter().flat_map(Refusal::list_reasons).find_map(|reason| reason.stopped.clone())
     }
@@ -150,7 +150,7 @@ impl Planner<'_> {
         }
     }
 
-    /// Of the repository, and of the newest backup that another program has saved beside it.
+    /// Reads the end of the repository, and of the newest backup that another program has saved beside it.
     fn read_backup_ends(
         &self,
         place: &Path,
@@ -166,7 +166,7 @@ impl Planner<'_> {
         std::iter::once((place.to_owned(), of_repository)).chain(unlisted).collect()
     }
 
-    /// Also returns the copies of the backup that were made.
+    /// Returns the plan, and the copies of the backup that were made.
     fn plan_with(&mut self, backup: Option<&Path>) -> Result<(RecoveryPlan, Vec<OpenedBackup>), Failure> {
         let Planner { target, work, .. } = *self;
         let fetched = work.fetch_backup(backup)?;

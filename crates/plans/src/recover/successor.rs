@@ -160,7 +160,7 @@ fn add_loss_of_run(mut plan: Plan, old: &Plan, lines: &[JournalLine]) -> Plan {
     plan.with_hash()
 }
 
-/// Of an etcd member whose host was lost before a snapshot was made of its files.
+/// The fetched database of an etcd member whose host was lost before a snapshot was made of its files.
 fn find_fetched_database(step: &Step) -> Option<PathBuf> {
     let AnyOperation::FetchTree(fetch) = &step.action else { return None };
     fetch.to.ends_with("member").then(|| fetch.to.join("snap/db"))
@@ -184,7 +184,7 @@ pub(super) fn find_given_backup(step: &Step) -> Option<&PathBuf> {
     }
 }
 
-/// Of the source, in the directory of the run. The data that a backup replaces is a complete backup.
+/// The copy of the source, in the directory of the run. The data that a backup replaces is a complete backup.
 fn find_copy(step: &Step) -> Option<&PathBuf> {
     if let AnyOperation::SaveBackup(save) = &step.action {
         return (!save.complete).then_some(&save.to);
@@ -203,7 +203,7 @@ mod tests {
     use crate::plan::journal::JournalRecord;
     use crate::recover::testing::SampleLayout;
 
-    /// After the snapshot of n1 was saved.
+    /// Lists the commands after the snapshot of n1 was saved.
     fn list_commands(lost: &str, has_snapshot: bool) -> Vec<String> {
         let plan = SampleLayout::Whole.plan();
         let step =

@@ -16,7 +16,7 @@ const SYSTEMS: [BackendKind; 3] = [BackendKind::Etcd, BackendKind::Zookeeper, Ba
 const THEIR_DIR: &str = "/state/r1";
 const OWN_DIR: &str = "/own/r1";
 
-/// As the cluster keeps it.
+/// The plan as the cluster stores it.
 fn stored_plan(backend: BackendKind, seed: u64) -> Value {
     serde_json::from_slice(&redact_plan(&build_scenario(backend, &mut Dice(seed)).plan)).expect("JSON")
 }

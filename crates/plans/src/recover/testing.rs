@@ -41,7 +41,7 @@ impl SampleLayout {
         crate::recover::planner::build_plan(&self.situation()).expect("a plan")
     }
 
-    /// As the situation has it: n1 runs, n2 and n3 are dead and their disks are not whole.
+    /// The cluster as the situation has it: n1 runs, n2 and n3 are dead and their disks are not whole.
     pub(crate) fn stuck_cluster(self) -> ModelState {
         let data = |name: &str| PathBuf::from(format!("/data/{name}"));
         let mut paths: BTreeMap<PathBuf, String> = ["n1", "n2", "n3"]

@@ -6,7 +6,7 @@ use crate::hazard::{Hazard, HazardName};
 
 /// Why a job could get a token that was given before.
 pub(super) struct TokenRisk {
-    /// As a phrase after "because".
+    /// The reason, as a phrase that follows "because".
     pub(super) why: String,
     /// How to recover without this risk, as sentences.
     pub(super) remedy: Option<&'static str>,

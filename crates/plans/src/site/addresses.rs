@@ -14,7 +14,7 @@ pub struct OwnAddresses {
     pub endpoint: Option<String>,
     /// `peer_url` of the config file, or that of `--replace`.
     pub declared_peer: Option<String>,
-    /// Of its host's interfaces. Empty if they were not read.
+    /// The addresses of the host's interfaces. Empty if they were not read.
     pub ips: BTreeSet<IpAddr>,
 }
 

@@ -44,7 +44,7 @@ impl StepList {
         });
     }
 
-    /// After the stop of a removed member. Only a unit needs a step: the manifest of a static pod stays moved away.
+    /// Retires the server of a removed member after its stop. Only a unit needs a step: the manifest of a static pod stays moved away.
     pub(crate) fn retire_server(&mut self, name: &str, site: &Site) {
         let ServiceManager::Systemd(_) = site.service.manager else { return };
         let retire = RetireService { host: site.host.clone(), service: site.service.clone() };

@@ -14,15 +14,15 @@ const GOSSIP_FILES: [&str; 2] = ["serf/local.snapshot", "serf/remote.snapshot"];
 /// Each part is empty if it was not found.
 #[derive(Debug, Clone, Default)]
 pub struct ConsulSite {
-    /// From its process or its unit.
+    /// The server's setup, from its process or its unit.
     pub setup: Option<ConsulSetup>,
-    /// The primary key first.
+    /// The keys of the keyring, primary key first.
     pub keyring: Option<Vec<Secret>>,
     /// Certificates in its CA file for RPC, as DER.
     pub authorities: BTreeSet<Vec<u8>>,
     /// Whether there is a `server_metadata.json`.
     pub has_last_seen_file: bool,
-    /// The time in it.
+    /// The time in `server_metadata.json`.
     pub last_seen: Option<jiff::Timestamp>,
     /// The addresses of the agents that it remembers, by the file that has them.
     pub known_agents: BTreeMap<PathBuf, BTreeSet<String>>,

@@ -47,7 +47,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
-/// Time for one host.
+/// The time limit for one host.
 const HOST_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Time for the files of one host to arrive: a database may have gigabytes, and what hangs is noticed much sooner.
@@ -61,7 +61,7 @@ const FREE_SPACE_MARGIN: u64 = 64 << 20;
 pub enum FileReading<'a> {
     None,
     Local,
-    /// Those of other hosts are copied to this private directory.
+    /// The files of other hosts are copied to this private directory.
     All(&'a Path),
 }
 

@@ -39,13 +39,13 @@ const UNKNOWN_LOG: &str = "it is not known where the log is: set `log` of the me
 /// A machine, and the logs from which its `log` is still to be read.
 pub struct MachineLook {
     pub machine: MemberMachine,
-    /// The likeliest one first.
+    /// The tails of the logs, likeliest log first.
     pub logs: Vec<LogTail>,
     /// Set if the member is not known to fail. Then the look counts only if the log confirms the doubt.
     pub doubt: Option<Doubt>,
 }
 
-/// By the member's name in the config file.
+/// The results are keyed by the member's name in the config file.
 pub async fn look_at_machines(
     target: &Target,
     facts: &Facts,

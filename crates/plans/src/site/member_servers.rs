@@ -14,10 +14,10 @@ use futures_util::future::join_all;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// To learn whether a server listens at an address.
+/// The time limit to learn whether a server listens at an address.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// For one machine: a connection over SSH, and what is read there.
+/// The time limit for one machine: a connection over SSH, and what is read there.
 const MACHINE_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// What a machine says of one member's server.

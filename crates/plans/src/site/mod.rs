@@ -70,7 +70,7 @@ pub struct Site {
     pub service_mismatch: Option<ServiceMismatch>,
     /// The data directory that its service gives to the server, if that is another one.
     pub other_data_dir: Option<PathBuf>,
-    /// The same of its log.
+    /// The log directory that its service gives to the server, if that is not the declared one.
     pub other_wal_dir: Option<PathBuf>,
     /// Something in a declared directory that shows that it has no data of a member, and never had.
     pub foreign_entry: Option<PathBuf>,
@@ -109,7 +109,7 @@ pub struct Site {
     /// The server's program and its restore tool, where they are in the image of its container, which may be deleted when the container is
     /// stopped.
     pub image_programs: Vec<PathBuf>,
-    // Those of the other systems stay as they are before a host is asked.
+    // The fields of the other systems stay as they are before a host is asked.
     pub etcd: EtcdSite,
     pub zookeeper: ZookeeperSite,
     pub consul: ConsulSite,
@@ -118,7 +118,7 @@ pub struct Site {
 }
 
 impl Site {
-    /// Before its host is asked.
+    /// A site whose host has not been asked yet.
     pub fn unread(backend: BackendKind, spec: HostSpec, service: ServiceSpec, data_dir: PathBuf) -> Site {
         Site {
             backend,

@@ -124,7 +124,7 @@ impl Site {
         }
     }
 
-    /// Never while a server runs on it.
+    /// The undo never acts while a server runs on the data.
     fn undo_by(&self, action: AnyOperation, effect: Vec<AnyCondition>) -> Undo {
         Undo::By { action: Box::new(action), pre: self.unused_conditions(), effect }
     }

@@ -9,7 +9,7 @@ use std::ffi::OsString;
 pub struct RaftSite {
     /// Names in its directory `raft`.
     pub files: Vec<OsString>,
-    /// Of its state, with the writes in its log. Read only after a loss of the quorum.
+    /// The landmarks of the server's state, with the writes in its log. Read only after a loss of the quorum.
     pub landmarks: Option<Result<(Landmarks, KeyWrites), UnusableData>>,
     /// The members in its files. Read only if no server reports them.
     pub stored_members: ListedMembers,
@@ -31,7 +31,7 @@ impl RaftSite {
 pub enum UnusableData {
     #[error("{0}")]
     Damaged(#[source] ErrorChain),
-    /// They may be sound.
+    /// The files could not be read, and may be sound.
     #[error("{0}")]
     Unread(#[source] ErrorChain),
 }

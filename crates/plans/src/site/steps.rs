@@ -40,7 +40,7 @@ impl Site {
         HostCommand { host: self.host.clone(), as_root: self.spec.uses_sudo(), line }
     }
 
-    /// Also lifts the hold of an earlier run.
+    /// The command also lifts the hold of an earlier run.
     pub(crate) fn start_command(&self) -> HostCommand {
         self.service_command(ServiceVerb::Start)
     }
@@ -104,7 +104,7 @@ impl Site {
         Undo::By { action: Box::new(self.start_service().into()), pre: Vec::new(), effect }
     }
 
-    /// Of a server that did not run before it was held: it may start again, and is not started.
+    /// The undo for a server that did not run before it was held: it may start again, and is not started.
     pub(crate) fn undo_hold(&self) -> Undo {
         let host = self.host.clone();
         let service = self.service.clone();

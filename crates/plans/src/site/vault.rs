@@ -8,11 +8,11 @@ use std::path::PathBuf;
 
 #[derive(Debug, Clone, Default)]
 pub struct VaultSite {
-    /// From its process or its unit.
+    /// The server's setup, from its process or its unit.
     pub setup: Option<VaultSetup>,
     /// `None` if there is no database.
     pub database_bytes: Option<u64>,
-    /// Of the data directory.
+    /// The owner of the data directory.
     pub dir_owner: Option<Ownership>,
 }
 

@@ -26,7 +26,7 @@ pub const NEXT_DYNAMIC_SUFFIX: &str = ".dynamic.next";
 /// A `zoo.cfg` with its member list.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ServerConfig {
-    /// On the host.
+    /// The path of the file on the host.
     pub path: PathBuf,
     /// Whether the server would read a new file at that path after a restart. A container may get a new directory each time.
     pub is_replaceable: bool,
@@ -37,7 +37,7 @@ pub struct ServerConfig {
     pub properties: BTreeMap<String, String>,
     /// Whom its JAAS file lets log in; `None` if that file is not known.
     pub sasl: Option<SaslAccounts>,
-    /// Of the directory in which it is.
+    /// The owner of the directory that contains the file.
     pub dir_owner: Ownership,
     /// Whether there is a `.dynamic.next` beside it.
     pub has_next: bool,

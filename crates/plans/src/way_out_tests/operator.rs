@@ -33,7 +33,7 @@ pub(super) enum Command {
     Restart(String),
     Replace(String),
     Promote(String),
-    /// On the host of a member.
+    /// Restarts the service on the host of a member.
     RestartService(String),
     ReleaseService(String),
     CorrectSettings(String),
@@ -110,7 +110,7 @@ pub(super) fn check(facts: &Facts) -> Vec<Fix> {
 }
 
 impl Fix {
-    /// They stand between backticks.
+    /// The commands are between backticks in the text.
     pub(super) fn list_commands(&self) -> Vec<Command> {
         if let Some(member) = self.member.as_ref().filter(|_| self.text.starts_with("Do not start it yet.")) {
             return vec![Command::CorrectSettings(member.clone())];

@@ -29,7 +29,7 @@ impl DefragGuard {
     }
 }
 
-/// From etcd's changelogs: the fault, and for each minor version that has it the first patch without it.
+/// Known faults from etcd's changelogs: the fault, and for each minor version that has it the first patch without it.
 const KNOWN_FAULTS: [(&str, &[(u64, u64)]); 3] = [
     ("a crash during it makes revisions differ", &[(5, 6)]),
     ("a full disk during it ends the server", &[(4, 35), (5, 17)]),

@@ -104,7 +104,7 @@ struct ChosenKey {
     #[serde(with = "crate::format::base64::as_text")]
     key: Vec<u8>,
     action: KeyAction,
-    /// A clause.
+    /// The reason, as a clause.
     reason: Option<String>,
     saved: KeyState,
     live: LiveKey,
@@ -145,7 +145,7 @@ pub struct KeyRestore<'a> {
 pub struct PlannedRestore {
     pub plan: Plan,
     pub file: KeyFile,
-    /// Those that are written are in the order of the file.
+    /// The keys that are written are in the order of the file.
     pub keys: SpooledList<KeyDecision>,
 }
 
@@ -155,7 +155,7 @@ pub struct KeyDecision {
     #[serde(with = "crate::format::base64::as_text")]
     pub key: Vec<u8>,
     pub action: KeyAction,
-    /// A clause.
+    /// The reason, as a clause.
     pub reason: Option<String>,
 }
 

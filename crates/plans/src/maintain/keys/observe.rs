@@ -86,7 +86,7 @@ impl LiveCluster<'_> {
         Ok(visit.await??)
     }
 
-    /// Those keys of the table that exist. One that cannot be read counts as unchanged.
+    /// Reads the keys of the table that exist. A key that cannot be read counts as unchanged.
     pub async fn read_existing(&self, table: &KeyTable) -> Result<KeyMap, Failure> {
         self.require_system_of(table)?;
         let mut existing = KeyMap::default();

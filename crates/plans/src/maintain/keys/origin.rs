@@ -75,7 +75,7 @@ pub fn compare_backup(backup: &OpenedBackup, facts: &Facts, machine: &str) -> Re
 
 /// etcd derives the id of a member from its peer URLs and the token of its cluster.
 fn compare_member_ids(files: &FileFacts, facts: &Facts) -> Option<OriginMatch> {
-    /// Of every etcd that is started without settings.
+    /// The id of every etcd that is started without settings.
     const DEFAULT_ID: &str = "8e9e05c52164694d";
     let FileFacts::Etcd(files) = files else { return None };
     let stored = &files.membership.members;

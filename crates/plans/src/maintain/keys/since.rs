@@ -14,7 +14,7 @@ use crate::transport::Deadline;
 /// Keys of leases, sessions and locks are left out, and so are new keys.
 #[derive(Debug, Default)]
 pub struct ChangesSince {
-    /// Those only in the backup are deleted.
+    /// A key that is only in the backup has been deleted since.
     pub keys: KeyDifferences,
     /// Keys that exist, and that this login may not read.
     pub hidden: u64,

@@ -64,7 +64,7 @@ fn judge_removal(member: &Member) -> Option<Hazard> {
 /// Where the server of a member listens for its peers.
 #[derive(Debug)]
 enum PeerPorts {
-    /// At one of the new URLs.
+    /// The server listens at one of the new URLs.
     New,
     /// At a listed URL, and at none of the new ones.
     OnlyListed,

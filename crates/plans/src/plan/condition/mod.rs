@@ -86,7 +86,7 @@ variants! {
         MembersChanged(MembersChanged),
         ContainerReplaced(ContainerReplaced),
         StartsAtBoot(StartsAtBoot),
-        /// What only etcd has.
+        /// A condition that only etcd has.
         Etcd(EtcdCondition),
     }
 }
@@ -108,7 +108,7 @@ pub trait Condition {
         None
     }
 
-    /// From where a script can check it.
+    /// The hosts from which a script can check the condition.
     fn scope(&self) -> Scope<'_> {
         Scope::StepHost
     }
@@ -153,9 +153,9 @@ pub trait Condition {
 /// The hosts whose scripts can check a condition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Scope<'a> {
-    /// Only this one: the condition is about a path there.
+    /// Only this host: the condition is about a path there.
     Path(&'a str, &'a Path),
-    /// Only this one: the condition is about its servers.
+    /// Only this host: the condition is about its servers.
     Host(&'a str),
     /// The one that does the step.
     StepHost,

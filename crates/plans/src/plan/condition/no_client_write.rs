@@ -119,7 +119,7 @@ impl NoClientWrite {
         Ok(search.find_write(&self.servers).await?.map_or(CheckResult::Yes, CheckResult::No))
     }
 
-    /// For a plan that does not record it.
+    /// Reads where the recovery started, for a plan that does not record that.
     async fn read_start(&self, driver: &LiveDriver) -> Result<RecoveryStart, ErrorChain> {
         let planned = match driver.backend().kind().profile().consensus {
             Consensus::Raft => Position { term: 0, index: self.after },

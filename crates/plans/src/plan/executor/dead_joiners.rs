@@ -9,7 +9,7 @@ use crate::plan::{
 };
 
 impl Executor<'_> {
-    /// Before any effect is looked at: a joiner that votes already can be needed for the quorum.
+    /// Runs before any effect is checked: a joiner that votes already can be needed for the quorum.
     pub(super) async fn start_dead_joiners(&self, consent: &Consent) -> Result<(), ExecutionError> {
         if !self.plan.purpose.is_recovery() || journal::is_over(self.journal.lines()) {
             return Ok(());

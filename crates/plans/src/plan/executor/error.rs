@@ -11,7 +11,7 @@ pub enum ExecutionError {
     #[error("step {step} was done, but its effect is gone: {why}")]
     Regressed {
         step: String,
-        /// What is not so.
+        /// The part of the effect that no longer holds.
         why: String,
     },
     /// A precondition does not hold: nothing of the step was done.
@@ -32,7 +32,7 @@ pub enum ExecutionError {
     CannotSee {
         step: String,
         what: String,
-        /// Why not.
+        /// Why the check is not possible.
         why: String,
     },
     #[error("step {step} failed: {why}")]

@@ -25,7 +25,7 @@ impl<'a> Executor<'a> {
         Ok(())
     }
 
-    /// The last one first.
+    /// The steps that were started and not undone, last step first.
     pub(super) fn list_touched_steps(&self) -> Vec<&'a Step> {
         let is_touched = |step: &&Step| {
             !matches!(self.journal.step_progress(&step.id), StepProgress::NotStarted | StepProgress::Undone)

@@ -30,7 +30,7 @@ pub(super) struct Connection<'a> {
     /// Keys a second; 0 for no limit.
     rate: u32,
     next_request: Cell<Deadline>,
-    /// For the keys of one request. It falls when a server refuses that many.
+    /// The most bytes for the keys of one request. The limit falls when a server refuses that many.
     most_bytes: Cell<usize>,
 }
 

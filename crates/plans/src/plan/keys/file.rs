@@ -16,11 +16,11 @@ use std::path::Path;
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct KeyFile {
-    /// Of the cluster, when the plan was made.
+    /// The position of the cluster when the plan was made.
     pub position: i64,
-    /// Of the identity that a run without a login takes, to create children below a znode with a strict ACL.
+    /// The password of the identity that a run without a login takes, to create children below a znode with a strict ACL.
     pub password: Option<String>,
-    /// In the order in which they are written.
+    /// The keys, in the order in which they are written.
     pub keys: PlannedKeys,
     /// Znodes that have had more children than the run gives them, each with the number that its next sequential child needs.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]

@@ -21,7 +21,7 @@ pub enum KeyFate {
     Skipped,
 }
 
-/// One line.
+/// One line of the ledger.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Entry {
@@ -104,7 +104,7 @@ impl Ledger {
         (0..self.fates.len()).filter(|at| self.fates[*at] == fate).collect()
     }
 
-    /// With their positions.
+    /// The indexes of the written keys, each with the position of its write.
     pub(super) fn list_written(&self) -> Vec<(usize, i64)> {
         let fates = self.fates.iter().enumerate();
         fates

@@ -13,7 +13,7 @@ use crate::value::format_count;
 use std::cell::Cell;
 use std::collections::{BTreeMap, VecDeque};
 
-/// So many keys or bytes are read ahead: more than any request has.
+/// The number of keys or bytes that are read ahead: more than any request has.
 const WINDOW_KEYS: usize = 4096;
 const WINDOW_BYTES: usize = 16 << 20;
 

@@ -54,7 +54,7 @@ impl ModelState {
         self.replicas[path].voters.iter().flatten().map(|url| self.find_data_path(url)).collect()
     }
 
-    /// With the candidate itself. `None` if it does not win.
+    /// The followers of a candidate, including the candidate itself. `None` if it does not win.
     fn find_followers(&self, candidate: &PathBuf, free: &BTreeSet<PathBuf>) -> Option<Vec<PathBuf>> {
         let voters = self.list_voter_paths(candidate);
         let is_zab = self.backend == BackendKind::Zookeeper;

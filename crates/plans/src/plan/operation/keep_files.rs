@@ -162,7 +162,8 @@ async fn copy_raft_db(
     head.write_on_host(host, consent, to).await.map(|()| true)
 }
 
-/// The same. An election changes only `wal-meta.db`, which is so small that it is copied at once.
+/// Returns false if the server has changed its entries meanwhile. An election changes only `wal-meta.db`, which is so small that it is
+/// copied at once.
 async fn copy_wal(
     host: &dyn Host,
     consent: &Consent,

@@ -139,7 +139,7 @@ variants! {
         SendTree(SendTree),
         /// Only `recover clean` has it, whose plan is not stored.
         DeleteAside(DeleteAside),
-        /// What only etcd has.
+        /// An operation that only etcd has.
         Etcd(EtcdOperation),
     }
 }
@@ -206,7 +206,7 @@ pub trait Operation {
 pub enum Resource<'a> {
     /// What is at a path of a host: it is made, or gets another name.
     Path(&'a str, &'a Path),
-    /// The same; until it is whole it has another name, which a killed attempt leaves.
+    /// Like `Path`, but until it is whole it has another name, which a killed attempt leaves behind.
     BuiltPath(&'a str, &'a Path),
     /// The servers of a host: they are started, stopped, or kept from starting.
     Servers(&'a str),

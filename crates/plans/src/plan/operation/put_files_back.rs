@@ -95,7 +95,7 @@ impl PutFilesBack {
         StartService::new(&self.host, &self.service)
     }
 
-    /// Its platform starts it seconds after the order. One that does not start shows in the steps that follow.
+    /// The platform starts a container seconds after the order. One that does not start shows in the steps that follow.
     async fn wait_for_container(&self, driver: &LiveDriver) {
         let running = crate::plan::ServiceRunning { host: self.host.clone(), service: self.service.clone() };
         let limit = Deadline::after(driver.limits.service);

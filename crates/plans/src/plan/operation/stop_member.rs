@@ -80,7 +80,7 @@ impl Operation for StopMember {
 }
 
 impl StopMember {
-    /// Without a look for the member's process: that may still run, though the service does not.
+    /// Does not look for the member's process, which may still run, though the service does not.
     async fn start_again(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), ErrorChain> {
         let service = Service::new(driver.find_host(&self.stop.host)?, &self.stop.service.manager, None);
         let deadline = Deadline::after(driver.limits.service);

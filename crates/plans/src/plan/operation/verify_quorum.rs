@@ -74,7 +74,7 @@ pub(super) async fn write_once(
         Err(trouble) => return Err(failed(trouble)),
     };
     let written = key.write(b"quorate recover", deadline).await;
-    // It expires by itself.
+    // The key expires by itself.
     let _ = key.remove(deadline).await;
     written.map_err(failed)?;
     Ok(key.key().to_owned())

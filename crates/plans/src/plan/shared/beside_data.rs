@@ -41,7 +41,7 @@ struct Place {
 /// What one member has of a run.
 pub(crate) struct RunAtMember {
     pub(crate) files: RunFiles,
-    /// With the directory in which it is.
+    /// The last entry, with the directory that contains it.
     pub(crate) last: Option<(Entry, PathBuf)>,
 }
 

@@ -21,13 +21,13 @@ pub(super) const ENTRY_LIMIT: u64 = 1 << 20;
 pub(super) const PLAN_LIMIT: u64 = 8 << 20;
 const RECORD_LIMIT: u64 = 16 << 10;
 
-/// In place of an error: the output of a command can have a secret.
+/// The text that replaces an error: the output of a command can have a secret.
 const REASON: &str = "the reason is in the journal of its operator";
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Entry {
     pub run: String,
-    /// From 1.
+    /// The number of the entry, counted from 1.
     pub number: u64,
     pub purpose: Purpose,
     pub written_at: Timestamp,
@@ -54,7 +54,7 @@ pub struct Entry {
 #[derive(Debug, Clone)]
 pub struct StoredRun {
     pub entry: Entry,
-    /// Those of its places that did not answer. One of them may have a later entry.
+    /// The places of the run that did not answer. One of them may have a later entry.
     pub unread: Vec<String>,
     /// Whether a marker beside the data says that it is over: a person or an earlier release may have ended it.
     pub is_marked_over: bool,

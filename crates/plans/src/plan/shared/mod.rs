@@ -31,7 +31,7 @@ use jiff::Timestamp;
 use std::cell::{Cell, RefCell};
 use std::path::{Path, PathBuf};
 
-/// In the directory of a run: what tells this copy of the run from those on other machines.
+/// The file in the directory of a run that distinguishes this copy of the run from those on other machines.
 const TOKEN_FILE: &str = "holder";
 
 #[async_trait(?Send)]
@@ -93,7 +93,7 @@ pub fn read_token(run_dir: &Path) -> Option<String> {
     trust::read_text(run_dir.join(TOKEN_FILE)).ok()
 }
 
-/// The same in each process that works on this copy of a run.
+/// The token is the same in each process that works on this copy of a run.
 pub fn keep_token(run_dir: Option<&Path>) -> Result<String, Failure> {
     if let Some(token) = run_dir.and_then(read_token).filter(|token| !token.is_empty()) {
         return Ok(token);

@@ -55,7 +55,7 @@ fn is_dead(container: &ServerContainer, dead: &[String]) -> bool {
         .any(|name| dead.contains(name))
 }
 
-/// Those that follow a leader, in whichever cluster.
+/// The containers that follow a leader, in whichever cluster.
 pub(super) fn list_serving<'a>(facts: &Facts, workload: &'a Workload) -> Vec<&'a ServerContainer> {
     let common = &facts.common;
     let has_quorum = assess_quorum(common).state.is_serving();

@@ -234,12 +234,12 @@ async fn observe_stored_members(
     Ok(Some(backend.observe(&ask).await))
 }
 
-/// etcd makes its own.
+/// etcd makes its own directories.
 async fn find_missing_dirs(hosts: &Hosts, sites: &BTreeMap<String, Site>) -> Vec<(String, PathBuf)> {
     let mut missing = Vec::new();
     for site in sites.values() {
         match site.backend {
-            // Its steps make the whole directory.
+            // The steps for etcd make the whole directory.
             BackendKind::Etcd => continue,
             BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {}
         }

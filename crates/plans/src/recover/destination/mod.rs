@@ -31,13 +31,13 @@ pub(super) struct Destination {
     pub(super) places: Vec<Place>,
     /// Members of the config file that are not used, each with the reason as a phrase.
     pub(super) unused: Vec<(String, String)>,
-    /// Those of them whose peer address is not known.
+    /// The unused members whose peer address is not known.
     unaddressed: Vec<String>,
 }
 
 #[derive(Debug, Clone)]
 pub(super) struct Place {
-    /// With the addresses that it will have. A new one has no id.
+    /// The member with the addresses that it will have. A new one has no id.
     pub(super) member: Member,
     pub(super) change: PlaceChange,
     /// Whether its peer address only follows from its endpoint.
@@ -47,7 +47,7 @@ pub(super) struct Place {
 #[derive(Debug, Clone, PartialEq)]
 pub(super) enum PlaceChange {
     None,
-    /// From where its cluster knows it.
+    /// The member has moved from the address at which its cluster knows it.
     Moved(Box<Member>),
     New,
 }

@@ -105,7 +105,7 @@ pub(crate) fn read_own_urls(site: &Site, member: &Member, is_copy: bool) -> Opti
     }
 }
 
-/// Its id and its line in its own `zoo.cfg`: by its `myid`, else by the host of that line, else by the id that it had.
+/// A server's id and its line in its own `zoo.cfg`: by its `myid`, else by the host of that line, else by the id that it had.
 pub(in crate::recover) fn find_own_line(site: &Site, member: &Member) -> Option<(String, ZookeeperServer)> {
     let mut servers = site.zookeeper.config.known()?.read_member_list()?.servers;
     let endpoint = site.addresses.endpoint.as_deref().and_then(parse);
@@ -135,7 +135,7 @@ fn is_elsewhere(member: &Member, site: &Site) -> bool {
     member.peer_urls.first().and_then(|url| site.addresses.has_ip(&parse(url)?.host)) == Some(false)
 }
 
-/// That of its endpoint or of its login, if the host has it; else its only one.
+/// The IP address of the site's endpoint or login, if the host has that address; otherwise the host's only one.
 fn find_host_ip(site: &Site) -> Option<String> {
     let login = site.spec.ssh_destination().and_then(|login| login.rsplit('@').next());
     let named = site.addresses.endpoint.as_deref().into_iter().chain(login).filter_map(parse);

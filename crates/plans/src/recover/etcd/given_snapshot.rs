@@ -20,7 +20,7 @@ pub struct GivenSnapshot {
     /// Hex id of the cluster, as the manifest beside it has it.
     pub cluster_id: Option<String>,
     pub packed: Option<PackedBackup>,
-    /// Those that the members have as their newest.
+    /// The revisions that the members have as their newest.
     pub old_revisions: KeyWrites,
 }
 

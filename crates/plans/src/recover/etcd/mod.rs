@@ -67,10 +67,10 @@ pub(super) fn draft_plan(
     Ok(Draft { plan, used })
 }
 
-/// What was decided.
+/// The decisions from which an etcd recovery is planned.
 pub(super) struct RecoveryChoice<'a> {
     situation: &'a Situation,
-    /// The old cluster.
+    /// The facts of the old cluster.
     common: &'a CommonFacts,
     destination: &'a Destination,
     /// Hex id of the lost cluster.
@@ -113,7 +113,7 @@ struct MemberSite<'a> {
 }
 
 impl RecoveryChoice<'_> {
-    /// Whose data is used.
+    /// The survivor whose data is used.
     fn source(&self) -> &Survivor<'_> {
         // `choose` refuses when there is none.
         &self.survivors[0]

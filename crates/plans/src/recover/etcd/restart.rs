@@ -16,7 +16,7 @@ use crate::recover::lost_members::check_no_unmanaged_server;
 use crate::recover::planner::Draft;
 use crate::site::startable::check_startable;
 
-/// What is decided.
+/// The decisions from which the restart is planned.
 struct RestartChoice<'a> {
     situation: &'a Situation,
     common: &'a CommonFacts,

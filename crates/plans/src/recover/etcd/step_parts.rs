@@ -89,7 +89,7 @@ impl RecoveryChoice<'_> {
     }
 
     pub(super) fn still_stuck(&self) -> AnyCondition {
-        // Those that the operator has called dead are asked before the new cluster starts, and at its end.
+        // Members that the operator has called dead are asked before the new cluster starts, and at its end.
         let is_asked =
             |member: &&Member| !self.situation.is_assumed_dead(member) || !self.destination.is_reshaped();
         let voters = self.common.voters().filter(is_asked);

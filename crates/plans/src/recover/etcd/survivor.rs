@@ -74,13 +74,12 @@ impl<'a> Survivor<'a> {
         self.copy.and_then(|copy| copy.database.as_ref()?.consistent_index).unwrap_or(0)
     }
 
-    /// Its revision now. Entries that it has not applied may raise it.
+    /// The survivor's current revision. Entries that it has not applied may raise it.
     pub(super) fn revision(&self) -> u64 {
         let on_disk = || self.copy.and_then(|copy| u64::try_from(copy.database.as_ref()?.revision).ok());
         self.status.map_or_else(|| on_disk().unwrap_or(0), |status| status.revision)
     }
 
-    /// Bytes of its database.
     pub(super) fn db_bytes(&self) -> u64 {
         let on_disk = self.site.and_then(|site| Some(site.disk.known()?.as_ref()?.db_bytes)).unwrap_or(0);
         let in_file =
@@ -94,7 +93,6 @@ impl<'a> Survivor<'a> {
         self.site.is_some_and(|site| site.is_over_ssh() || site.lacks_room(needed) && !site.is_container())
     }
 
-    /// Bytes of its log.
     pub(super) fn log_bytes(&self) -> u64 {
         self.copy.and_then(|copy| copy.log.as_ref()).map_or(0, |log| log.bytes)
     }

@@ -39,9 +39,9 @@ use survey::{Survey, survey_cluster};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Obstacle {
-    /// A phrase.
+    /// The reason, as a phrase.
     pub why: String,
-    /// Sentences.
+    /// What to do about the obstacle, in whole sentences.
     pub fix: Advice,
 }
 
@@ -100,7 +100,7 @@ pub struct Precondition {
     /// A sentence without its full stop.
     pub what: String,
     pub standing: Standing,
-    /// Of a recovery that could be planned.
+    /// The expected duration, in seconds, of a recovery that could be planned.
     pub expected_s: Option<u64>,
 }
 
@@ -116,7 +116,7 @@ impl Precondition {
 }
 
 pub struct Readiness {
-    /// Those that every recovery has.
+    /// The preconditions that every recovery has.
     pub common: Vec<Precondition>,
     /// One for each disaster. They hold only together with the common ones.
     pub recoveries: Vec<Precondition>,

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 /// What is known of a member whose host can be used, beside its site.
 #[derive(Debug, Clone)]
 pub(super) struct UsableMember {
-    /// Its site once its server has stopped.
+    /// The member's site once its server has stopped.
     pub(super) stopped: Site,
     pub(super) log_files: u64,
 }

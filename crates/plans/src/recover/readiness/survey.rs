@@ -34,7 +34,7 @@ const NOTED_TOKEN_LIFE: SignedDuration = SignedDuration::from_hours(24);
 pub(super) struct Survey {
     pub(super) situation: Situation,
     pub(super) hosts: Hosts,
-    /// By name.
+    /// The usable members, by name.
     pub(super) usable: BTreeMap<String, UsableMember>,
     pub(super) preconditions: Vec<Precondition>,
     /// What the operator has to do before a recovery, and not earlier.

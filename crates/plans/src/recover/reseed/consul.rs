@@ -34,7 +34,7 @@ pub(super) struct SentData<'a> {
     pub(super) restored: Option<RestoredData<'a>>,
     /// Set if every server gets a copy of the files of the source.
     copied: Option<CopiedLog<'a>>,
-    /// Of the servers that start empty, by name, where they are known.
+    /// The gossip addresses of the servers that start empty, by name, where they are known.
     pub(super) gossip_addresses: BTreeMap<String, String>,
 }
 

@@ -26,7 +26,7 @@ pub(super) struct RestoredData<'a> {
     pub(super) term: u64,
     /// Whether lost servers can have given higher indexes, or a higher epoch of fencing tokens.
     pub(super) is_clock_behind: bool,
-    /// By name of the member.
+    /// The node ids, by member name.
     pub(super) node_ids: BTreeMap<String, String>,
 }
 
@@ -50,7 +50,7 @@ pub(super) fn choose_restored_data<'a>(
     Ok(RestoredData { backup, snapshot, index, term, is_clock_behind, node_ids })
 }
 
-/// By name of the member. `saved`: the servers of a backup.
+/// Chooses the node ids, by member name. `saved` lists the servers of a backup.
 pub(super) fn choose_node_ids(
     chosen: &ReseedChoice<'_>,
     saved: &[ConsulStoredServer],

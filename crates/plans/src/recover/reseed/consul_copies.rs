@@ -14,7 +14,7 @@ use std::path::PathBuf;
 
 pub(super) struct CopiedLog<'a> {
     pub(super) files: SourceFiles<'a>,
-    /// By name of the member.
+    /// The node ids, by member name.
     pub(super) node_ids: BTreeMap<String, String>,
 }
 

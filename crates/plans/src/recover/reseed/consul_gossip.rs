@@ -11,14 +11,15 @@ use std::collections::BTreeMap;
 const JOIN_TIMEOUT_S: u32 = 60;
 
 impl ReseedChoice<'_> {
-    /// By its own settings.
+    /// The member's gossip address, according to its own settings.
     pub(super) fn find_gossip_address(&self, member: &Member) -> Option<String> {
         let site = self.situation.sites.get(&member.name).filter(|site| !site.is_container())?;
         let port = site.consul.setup.as_ref()?.address.gossip_port.unwrap_or(8301);
         Some(format!("{}:{port}", member.peer_urls.first()?.rsplit_once(':')?.0))
     }
 
-    /// By name of the joiner. A survivor that was restarted has forgotten the lost servers, and their `retry_join` may lack it.
+    /// The gossip addresses, by name of the joiner. A survivor that was restarted has forgotten the lost servers, and their `retry_join`
+    /// may lack it.
     pub(super) fn list_gossip_addresses(
         &self,
         facts: &ConsulFacts,

@@ -51,7 +51,7 @@ impl ReseedChoice<'_> {
         }
     }
 
-    /// That of its program, else the one that gossip remembers.
+    /// The version of the member's program, else the one that gossip remembers.
     fn find_version(&self, member: &Member, site: &Site) -> Option<Vec<u64>> {
         let natives = self.situation.facts.native.consul().into_iter().flat_map(|facts| &facts.members);
         let remembered = natives.filter_map(|native| native.gossip.known()).flatten();

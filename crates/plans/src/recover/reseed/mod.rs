@@ -120,7 +120,7 @@ pub(super) const SURVIVORS_RUN: &str = "The survivors keep running.";
 /// Who is left, and who gets new data.
 struct ReseedChoice<'a> {
     situation: &'a Situation,
-    /// The old cluster.
+    /// The facts of the old cluster.
     common: &'a CommonFacts,
     destination: &'a Destination,
     /// Hex id of the cluster; made of the member list where the system has none.
@@ -137,7 +137,7 @@ struct ReseedChoice<'a> {
     joiners: Vec<(&'a Member, &'a Site)>,
     /// Lost voters that are left out.
     left_out: Vec<&'a Member>,
-    /// Those of them whose hosts are known: their old data is set aside.
+    /// The left-out voters whose hosts are known: their old data is set aside.
     retired: Vec<(&'a Member, &'a Site)>,
     needed: usize,
     voters: usize,
@@ -148,7 +148,7 @@ struct ReseedChoice<'a> {
 }
 
 impl ReseedChoice<'_> {
-    /// Those that all three systems can have.
+    /// Adds the hazards that all three systems can have.
     fn add_hazards(&self, plan: &mut Plan) {
         plan.open_hazards.extend(self.list_hazards_of_copy(&plan.steps));
         plan.open_hazards.extend(self.find_unknown_members());

@@ -87,7 +87,7 @@ impl ReseedChoice<'_> {
                 None
             }
             FileFacts::Zookeeper(_) => find_kept_member_list(steps),
-            // Its data names no other server.
+            // The data of etcd names no other server.
             FileFacts::Etcd(_) => None,
         };
         self.find_unread_joins().into_iter().chain(of_data).collect()

@@ -63,7 +63,7 @@ impl ReseedChoice<'_> {
         running + joiners.iter().filter(|(member, _)| member.voter).count()
     }
 
-    /// That of the server through which the recovered cluster is first used.
+    /// The client URL of the server through which the recovered cluster is first used.
     pub(super) fn find_first_url(&self, data: &dyn Reseed<'_>) -> String {
         let rebuilt = self.joiners.first().filter(|_| self.is_rebuilt).map(|(member, _)| *member);
         self.alone.map(|alone| alone.member).or(rebuilt).unwrap_or(data.source()).client_url()
@@ -99,7 +99,7 @@ impl ReseedChoice<'_> {
         std::iter::once(MembersAnswer { endpoints }.into()).chain(self.lost_ports_closed()).collect()
     }
 
-    /// Also where another run would leave its mark.
+    /// The condition also covers the place where another run would leave its mark.
     pub(super) fn no_other_run(&self) -> AnyCondition {
         let joiners = self.joiners.iter().chain(&self.retired).map(|(_, site)| *site);
         let marked = self.marked_site().map(|(_, site)| site);

@@ -22,7 +22,7 @@ pub(super) trait Reseed<'a> {
     /// `None` if it is not known where the data ends.
     fn end(&self) -> Option<Position>;
 
-    /// The same in the numbers of the old cluster, if a restore raises them.
+    /// Where the data ends in the numbers of the old cluster, if a restore raises them.
     fn find_original_end(&self) -> Option<Position>;
 
     /// The recovered cluster has this term or epoch, or a higher one.
@@ -53,7 +53,7 @@ pub(super) trait Reseed<'a> {
     /// Whether the survivor can become the only voter.
     fn check_alone(&self, chosen: &ReseedChoice<'_>, survivor: StoppedSurvivor<'_>) -> Result<(), Refusal>;
 
-    /// That the servers can start from the log of the source. It is checked before any server stops.
+    /// The condition that the servers can start from the log of the source. It is checked before any server stops.
     fn find_replay_condition(&self, chosen: &ReseedChoice<'_>) -> Option<AnyCondition>;
 
     /// Adds the steps that keep a copy of the data, before anything is changed.

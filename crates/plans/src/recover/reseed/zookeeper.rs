@@ -37,7 +37,7 @@ pub(super) struct CopiedData<'a> {
     pub(super) needs_lock_epoch: bool,
     /// Where the files are from, if no server is left.
     pub(super) backup: Option<&'a GivenBackup>,
-    /// Those of a rebuilt ensemble; empty if the member list stays.
+    /// The servers of a rebuilt ensemble; empty if the member list stays.
     servers: Vec<ListedServer>,
     /// Where the recovered ensemble is saved from.
     first: &'a Site,
@@ -54,7 +54,7 @@ pub(super) fn choose_source<'a>(chosen: &ReseedChoice<'a>) -> Result<Option<&'a 
     Ok(Some(best.ok_or_else(|| refuse_undecided("no survivor's files were read"))?.1))
 }
 
-/// Those that answer, and the stopped ones that continue their log. If none answers, the disks.
+/// Ranks the servers that answer, and the stopped ones that continue their log. If none answers, ranks the disks.
 fn rank_servers<'a>(chosen: &ReseedChoice<'a>) -> Result<Vec<(FilesRank, &'a Member)>, Refusal> {
     let situation = chosen.situation;
     // What only an observer has was committed too.
@@ -185,7 +185,7 @@ fn list_dirs(site: &Site) -> MemberDirs {
     MemberDirs { host: site.host.clone(), dir: site.data_dir.clone(), wal_dir: log_dir }
 }
 
-/// As servers compare each other in an election.
+/// Orders files as servers compare each other in an election.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct FilesRank {
     zxid: u64,

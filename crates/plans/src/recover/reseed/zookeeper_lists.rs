@@ -29,7 +29,7 @@ use crate::site::{ServerConfig, Site};
 pub(super) struct ListedServer {
     pub(super) name: String,
     pub(super) id: String,
-    /// Its quorum address. `None` if its settings were not read.
+    /// The server's quorum address. `None` if its settings were not read.
     address: Option<String>,
     /// Its `server.N` line, likewise.
     line: Option<String>,

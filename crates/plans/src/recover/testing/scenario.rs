@@ -25,7 +25,7 @@ pub(in crate::recover) enum Fate {
     LostDisk,
     /// Its host is known, and it does not start.
     Stopped,
-    /// Its host is not known.
+    /// The member's host is not known.
     LeftOut,
 }
 
@@ -34,7 +34,7 @@ pub(in crate::recover) struct ModelMember {
     pub(in crate::recover) fate: Fate,
     /// Its data directory, which names its server on the model.
     pub(in crate::recover) dir: PathBuf,
-    /// Where its replica is.
+    /// The path of the member's replica.
     pub(in crate::recover) path: PathBuf,
     pub(in crate::recover) disk: Replica,
 }

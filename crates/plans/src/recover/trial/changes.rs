@@ -86,7 +86,7 @@ pub(super) fn judge_revoked_access<'a>(
     })
 }
 
-/// `None` without a name.
+/// Returns `None` if there are no names.
 pub(super) fn describe_names<'a>(what: &str, names: impl Iterator<Item = &'a String>) -> Option<String> {
     name_some(names).map(|names| format!("{what}: {names}."))
 }

@@ -216,7 +216,7 @@ fn read_file_accounts(path: &Path) -> Result<Accounts, ErrorChain> {
     Ok(Database::open(&source).and_then(|database| read_accounts(&database))?)
 }
 
-/// By etcd's own words: a login that times out is `Unauthenticated` too.
+/// Judges by etcd's own error texts: a login that times out is `Unauthenticated` too.
 fn is_final(trouble: &Trouble) -> bool {
     trouble.kind == TroubleKind::PermissionDenied
         || EtcdError::AuthFailed.is_cause_of(trouble)

@@ -16,7 +16,7 @@ const ROOT_ROLE: &str = "root";
 #[derive(Clone, Copy)]
 pub(super) enum EtcdLogin<'a> {
     Password(&'a str, &'a Secret),
-    /// Its common name.
+    /// The common name of the certificate.
     Certificate(&'a str),
     Missing,
 }
@@ -165,7 +165,7 @@ pub(super) fn compare_accounts(present: &Accounts, backup: &Accounts) -> Vec<Str
 mod tests {
     use super::*;
 
-    /// Of the password `U*U`.
+    /// The bcrypt hash of the password `U*U`.
     const HASH: &str = "$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW";
 
     #[test]

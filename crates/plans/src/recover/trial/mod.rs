@@ -49,11 +49,11 @@ pub struct Trial<'a> {
     /// The operator wants the backup, whatever a trial would show.
     pub is_skipped: bool,
     pub search: ServerSearch<'a>,
-    /// This program.
+    /// The path of this program.
     pub quorate: &'a Path,
     /// Where private copies are made.
     pub scratch: &'a Path,
-    /// Only for the server of the trial.
+    /// This consent covers only the server of the trial.
     pub consent: &'a Consent,
     /// Without it, the trial starts a server of its own.
     pub lab: Option<TrialLab<'a>>,

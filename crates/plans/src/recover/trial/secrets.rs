@@ -32,7 +32,7 @@ pub enum SecretKeys {
     NoApiServer(String),
 }
 
-/// By resource. An API server does not read old revisions, which are known only of Secrets.
+/// The live objects, by resource. An API server does not read old revisions, which are known only of Secrets.
 pub fn list_live_objects(database: &EtcdDatabase) -> BTreeMap<String, ResourceStorage> {
     let mut stored = database.kubernetes.clone();
     if let Some((all, current)) = stored.get_mut("secrets").zip(database.current_secrets.as_ref()) {
@@ -132,7 +132,7 @@ fn find_missing_key(
     })
 }
 
-/// For configurations of which none lacks a key.
+/// Describes the needed keys, provided that no configuration lacks a key.
 fn describe_needed_keys(
     stored: &BTreeMap<String, ResourceStorage>,
     configs: &[HostConfig<'_>],

@@ -22,7 +22,7 @@ const USE_ANOTHER: &str = "Use another backup.";
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 /// A slow disk: a server gets one more second for so many bytes.
 const LOADED_BYTES_PER_SECOND: u64 = 10 << 20;
-/// For logs that a server allocates ahead.
+/// Extra space for the logs that a server allocates ahead.
 const MARGIN_BYTES: u64 = 256 << 20;
 
 pub(super) struct TrialProgram {
@@ -58,7 +58,7 @@ pub(super) fn undecided(error: impl std::fmt::Display) -> TrialEnd {
 }
 
 impl Trial<'_> {
-    /// That of the lab, else that of a member on this machine, else an installed one of the cluster's version.
+    /// The program of the lab, else that of a member on this machine, else an installed one of the cluster's version.
     fn find_program(&self, files: &TrialFiles, bytes: u64) -> Result<TrialProgram, TrialEnd> {
         let needed = bytes.saturating_mul(2).saturating_add(MARGIN_BYTES);
         check_free_space(files.dir.path(), needed).map_err(|_| {

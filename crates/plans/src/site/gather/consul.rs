@@ -73,15 +73,16 @@ pub(super) async fn read_stored_servers(host: &dyn Host, site: &Site) -> Option<
     read_log_servers(&log.open_store().ok()?, snapshot.index, snapshot.servers).ok()
 }
 
-/// Of each server that has a log. They are read from its files: after a restart, a server sends no snapshot without a leader.
+/// Reads the landmarks of each server that has a log. They are read from its files: after a restart, a server sends no snapshot without a
+/// leader.
 pub async fn read_consul_landmarks(hosts: &Hosts, sites: &mut BTreeMap<String, Site>) {
     let with_log = sites.values_mut().filter(|site| site.may_have_log());
     join_all(with_log.map(async |site| site.raft.landmarks = Some(read_stored_landmarks(hosts, site).await)))
         .await;
 }
 
-/// Of all servers if one that does not answer has a log, because they have to be compared. Otherwise only of the running server
-/// with the newest data, to find the applications in it.
+/// Reads the landmarks of all servers if one that does not answer has a log, because they have to be compared. Otherwise reads only those
+/// of the running server with the newest data, to find the applications in it.
 pub async fn read_consul_survivor(
     hosts: &Hosts,
     sites: &mut BTreeMap<String, Site>,

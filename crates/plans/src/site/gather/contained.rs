@@ -123,7 +123,7 @@ pub(super) async fn inspect_volumes(
     site.free = free.map_or_else(Observed::unknown, Observed::Known);
 }
 
-/// Of the directory, or the nearest one above; `None` if the helper is not root. Fails if that is on no volume.
+/// The owner of the directory, or of the nearest one above; `None` if the helper is not root. Fails if that is on no volume.
 async fn find_volume_owner(
     host: &VolumeHost,
     dir: &Path,

@@ -8,7 +8,7 @@ use crate::site::Site;
 use futures_util::future::join_all;
 use std::collections::BTreeMap;
 
-/// By the name of the member. A host that answered before and does not answer now is noted in its site.
+/// Reads the copies, by member name. A host that answered before and does not answer now is noted in its site.
 pub async fn read_copies(hosts: &Hosts, sites: &mut BTreeMap<String, Site>) -> BTreeMap<String, SeenCopy> {
     let reached = sites.iter_mut().filter(|(_, site)| site.running.known().is_some());
     let reads = reached.map(async |(name, site)| match read_copy(hosts, name, site).await {

@@ -25,10 +25,10 @@ use std::path::{Path, PathBuf};
 
 /// Size limit of `myid` and `node-id` in bytes.
 const IDENTITY_LIMIT: u64 = 4096;
-/// The same of a `zoo.cfg`.
+/// Size limit of a `zoo.cfg` in bytes.
 const CONFIG_LIMIT: u64 = 1 << 20;
 
-/// Also where the state of the service is unknown: they may show that another service is meant.
+/// Notes the settings even if the state of the service is unknown: they may show that another service is meant.
 pub(super) async fn note_settings(
     site: &mut Site,
     member: &DeclaredMember,

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 /// What a directory is to its parent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Place {
-    /// Or nothing is there.
+    /// The place is ordinary, or nothing is there.
     Ordinary,
     Link,
     Mount,

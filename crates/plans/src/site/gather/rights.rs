@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::path::Path;
 
-/// Also false on a file system that is mounted read-only.
+/// This test also fails on a file system that is mounted read-only.
 const IS_WRITABLE: &str = r#"test -w "$1" && test -x "$1""#;
 /// `command -v` prints a path that exists, whether or not it can be executed.
 const IS_PROGRAM: &str = r#"case $1 in */*) test -f "$1" && test -x "$1" ;; *) command -v -- "$1" ;; esac"#;

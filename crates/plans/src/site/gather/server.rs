@@ -58,7 +58,7 @@ async fn compare_data_dir(site: &mut Site, started: &EtcdSetup, host: &dyn Host,
     }
 }
 
-/// The same of the log.
+/// Notes the log directory that the service gives to the server it starts, if that is not the declared one.
 pub(super) async fn compare_wal_dir(
     site: &mut Site,
     declared: &Path,
@@ -151,8 +151,7 @@ async fn find_manifest(host: &dyn Host, deadline: Deadline) -> Option<ServiceMan
     })
 }
 
-/// Of a server that does not run: the program that its unit starts, if that is certainly no etcd. A script or a container
-/// may start one.
+/// The program that the unit of a stopped server starts, if that is certainly not etcd. A script or a container may start one.
 async fn find_other_program(
     site: &Site,
     service: &ServiceStart,

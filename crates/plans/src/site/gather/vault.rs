@@ -47,7 +47,7 @@ pub(super) async fn read_stored_servers(
     read_last_configuration(&store, applied.index, applied.servers)
 }
 
-/// Of each server that has a log.
+/// Reads the landmarks of each server that has a log.
 pub async fn read_vault_landmarks(hosts: &Hosts, sites: &mut BTreeMap<String, Site>) {
     let with_log = sites.values_mut().filter(|site| site.may_have_log());
     join_all(with_log.map(async |site| site.raft.landmarks = Some(read_landmarks(hosts, site).await))).await;

@@ -16,7 +16,7 @@ use futures_util::future::join_all;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-/// Of all members that answer or have data. `scratch` is a private directory for copies from other hosts.
+/// Reads the files of all members that answer or have data. `scratch` is a private directory for copies from other hosts.
 pub async fn read_server_files(
     hosts: &Hosts,
     sites: &BTreeMap<String, Site>,

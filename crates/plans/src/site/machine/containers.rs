@@ -1,4 +1,4 @@
-//! The same look at pods and containers.
+//! Inspects members in pods and containers, as the parent module inspects machines.
 
 use super::{MachineLook, may_serve};
 use crate::error::{ErrorChain, format_err};

@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Default)]
 pub(super) struct RunsAtData {
-    /// The newest unfinished one.
+    /// The newest unfinished run.
     pub(super) open: Option<OpenRun>,
     pub(super) is_last_a_recovery: bool,
 }

@@ -34,7 +34,7 @@ impl FoundProcess {
     }
 }
 
-/// Only a process that names the member's data directory. For a member that serves, where a check cannot afford a search.
+/// Finds only a process that names the member's data directory. This is for a member that serves, where a check cannot afford a search.
 pub(in crate::site) async fn find_named_process(
     place: MemberHost<'_>,
     deadline: Deadline,
@@ -112,7 +112,7 @@ impl ProcessSearch<'_> {
                 return Ok(all);
             }
         }
-        // Also a server that does not run will be recognised by the words that it is given.
+        // Even a server that does not run will be recognised by the words that it is given.
         if let Some(path) = own.as_ref().and_then(|server| server.process_path.as_deref())
             && found.trace.as_ref().is_none_or(|trace| trace.path != path)
         {

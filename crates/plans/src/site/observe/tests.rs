@@ -70,7 +70,7 @@ impl Machine {
         MemberHost { backend: self.backend, member: &self.member, at: &HostSpec::Local, host: &LocalHost }
     }
 
-    /// At each depth.
+    /// The process id that an observation finds at each depth.
     async fn find_pids(&self) -> Vec<Option<u32>> {
         let mut pids = Vec::new();
         for depth in [Depth::Process, Depth::Failure, Depth::Plan] {

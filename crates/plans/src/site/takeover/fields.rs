@@ -6,11 +6,11 @@ pub(super) enum FieldKind {
     Text,
     /// One or several of the plan's hosts.
     Host,
-    /// On the host of its object.
+    /// A path on the host of its object.
     Path,
-    /// Below another path.
+    /// A path below another path.
     RelativePath,
-    /// quorate connects to it.
+    /// An address that quorate connects to.
     ClientAddress,
     /// It is given to a server, which connects to it.
     PeerAddress,

@@ -20,7 +20,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use steps::{StepTranslation, TakeoverDirs};
 
-/// In the directory of a run: where a step looks for something that only the earlier machine had.
+/// The subdirectory of a run in which a step looks for something that only the earlier machine had.
 const MISSING_DIR: &str = "missing";
 
 /// In place of the name of a file there: what no file can make up for.
@@ -36,7 +36,7 @@ pub fn is_missing_file(path: &Path) -> bool {
 #[derive(Debug)]
 pub struct AdoptedRun {
     pub plan: Plan,
-    /// After the plan.
+    /// The journal lines after the plan.
     pub lines: Vec<JournalLine>,
     /// What steps have made on the earlier machine, and the later ones look for.
     pub dirs: Vec<PathBuf>,

@@ -35,13 +35,13 @@ pub(super) struct OwnMember {
     pub(super) service: ServiceManager,
     /// As declared, and without links. The first one is given to a command of the user.
     pub(super) data_dirs: Vec<PathBuf>,
-    /// Of its log, and its zoo.cfg.
+    /// The paths of the member's log and of its zoo.cfg.
     pub(super) other_paths: Vec<PathBuf>,
     pub(super) program: Option<PathBuf>,
     pub(super) tool: Option<PathBuf>,
 }
 
-/// Of a URL, of `HOST:PORT`, or of a server line of ZooKeeper.
+/// The host of a URL, of `HOST:PORT`, or of a server line of ZooKeeper.
 pub(super) fn parse_host(address: &str) -> Option<String> {
     let authority = address.rsplit("://").next()?.split(['/', ';']).next()?;
     let parsed = Address::parse(authority, false, 1).map(|address| address.host);

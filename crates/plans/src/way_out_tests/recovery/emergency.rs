@@ -13,14 +13,14 @@ use std::path::Path;
 
 /// Above any that a cluster reaches which has begun again.
 const OLD_TERM: u64 = 5;
-/// All were acknowledged.
+/// The number of old writes, all of which were acknowledged.
 const OLD_WRITES: u32 = 8;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Emergency {
     /// One of three runs, or one or two of five. The others have lost their hosts or their disks.
     Survivors,
-    /// The same, and no server runs.
+    /// Like `Survivors`, but no server runs.
     OnlyDisks,
     /// Of one, three or five voters, only a backup is left. Three new hosts are declared.
     NewHosts,
@@ -40,7 +40,7 @@ pub(super) enum Emergency {
     SecondRecovery,
     /// The survivors had fallen behind, and the repository has the writes that they lack.
     NewerBackup,
-    /// The same, beside the longer log of another cluster.
+    /// Like `NewerBackup`, beside the longer log of another cluster.
     NewerBackupAndForeignDisk,
     /// The cluster was recovered onto other hosts, and has lost its majority there. The old hosts serve again.
     ReturnedCluster,
@@ -59,7 +59,7 @@ impl Emergency {
         Emergency::DuringUpkeep,
     ];
 
-    /// Those in which only the operator knows which data is wanted.
+    /// The emergencies in which only the operator knows which data is wanted.
     pub(super) const WITH_CHOICE: [Emergency; 4] = [
         Emergency::ForeignDisk,
         Emergency::ForkedDisk,
@@ -67,7 +67,7 @@ impl Emergency {
         Emergency::NewerBackupAndForeignDisk,
     ];
 
-    /// Those in which no member shows the other copy.
+    /// The emergencies in which no member shows the other copy.
     pub(super) const WITH_OTHER_COPY: [Emergency; 2] = [Emergency::NewerBackup, Emergency::ReturnedCluster];
 
     pub(super) fn build(self, backend: BackendKind, mut dice: Dice) -> World {
@@ -306,7 +306,7 @@ impl World {
         self.state.replicas.insert(REPOSITORY.into(), backup);
     }
 
-    /// Those of etcd and ZooKeeper elect each other. Vault waits to be initialized, and Consul can wait for more servers.
+    /// Empty servers of etcd and ZooKeeper elect each other. Vault waits to be initialized, and Consul can wait for more servers.
     fn restart_empty(&mut self, names: &[String], voters: &[String]) {
         let elects = match self.state.backend {
             BackendKind::Etcd | BackendKind::Zookeeper => true,

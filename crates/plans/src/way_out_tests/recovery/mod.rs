@@ -23,12 +23,12 @@ use world::World;
 
 /// The first history of each emergency loses no host, and shows how long its run is.
 const HISTORIES_PER_EMERGENCY: u64 = 10;
-/// For each system: every emergency once.
+/// The histories for each system, which cover every emergency once.
 const SAMPLE: u64 = HISTORIES_PER_EMERGENCY * Emergency::ALL.len() as u64;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Ending {
-    /// After so many commands.
+    /// The cluster serves after this many commands.
     Serves(usize),
     /// No sound copy or no host is left.
     Hopeless,

@@ -330,7 +330,7 @@ fn describe_etcd_snapshot(replica: &Replica) -> EtcdFiles {
     }
 }
 
-/// `None`: they are damaged.
+/// A `replica` of `None` means that the files are damaged.
 fn describe_zookeeper_files(replica: Option<&Replica>) -> ZookeeperFiles {
     let Some(replica) = replica else {
         let damage = StoredDamage { at: "log.1".into(), what: "a checksum is wrong".into() };

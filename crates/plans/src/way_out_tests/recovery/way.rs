@@ -7,7 +7,7 @@ use crate::way_out_tests::operator::{BACKUP, Command, Fix, Options, check, read_
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// With `check`.
+/// The limit includes `check`.
 const MOST_COMMANDS: usize = 4;
 /// The operator goes on after the limit, so that a long way can be told from none.
 const PATIENCE: usize = 8;

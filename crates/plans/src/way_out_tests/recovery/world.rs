@@ -16,7 +16,7 @@ pub(super) const FIRST_WRITE: u32 = 0;
 pub(super) const UNWANTED_WRITES: u32 = 1000;
 /// `snapshots` of the config file. The operator does not think of it.
 pub(super) const REPOSITORY: &str = "/backups/repository";
-/// With the number of a member: where it was before all addresses changed. Nothing answers there.
+/// Followed by the number of a member, this is its address before all addresses changed. Nothing answers there.
 pub(super) const FORMER_NETWORK: &str = "10.0.9.";
 
 /// A member, its host and its data directory have one name.
@@ -39,26 +39,26 @@ pub(super) struct World {
     pub(super) open_runs: Vec<OpenRun>,
     /// Acknowledged writes whose loss no plan has stated.
     pub(super) promised: BTreeSet<u32>,
-    /// Those whose loss was stated although a copy has them.
+    /// Writes whose loss was stated although a copy has them.
     pub(super) passed_over: BTreeSet<u32>,
     pub(super) next_write: u32,
     /// How often each server was started.
     pub(super) starts: BTreeMap<String, u64>,
     /// After so many further actions, the host with this number in the config file is lost.
     pub(super) coming_loss: Option<(usize, usize)>,
-    /// That host, and whether its server starts with it.
+    /// The host that was lost during the run, and whether its server starts with it.
     pub(super) lost_in_run: Option<(String, bool)>,
     pub(super) actions: usize,
     pub(super) harm: Option<&'static str>,
     pub(super) story: Vec<String>,
 }
 
-/// Of a URL, or of a name.
+/// The host of a URL, or of a name.
 pub(super) fn read_host(url: &str) -> &str {
     url.trim_start_matches("http://").split(':').next().unwrap_or_default()
 }
 
-/// Of the member that is or was at this URL.
+/// The name of the member that is or was at this URL.
 pub(super) fn read_name(url: &str) -> String {
     read_host(url).replace(FORMER_NETWORK, "n")
 }
@@ -151,7 +151,7 @@ impl World {
         self.promised.retain(|write| seen.contains(write));
     }
 
-    /// Between two actions.
+    /// Simulates what happens between two actions.
     pub(super) fn let_time_pass(&mut self) {
         self.state.next_winner = self.dice.below(5);
         self.watch_for_harm();
@@ -184,7 +184,7 @@ impl World {
         self.state.settle();
     }
 
-    /// With its disk as it was. Vault unseals itself.
+    /// The lost host returns with its disk as it was. Vault unseals itself.
     pub(super) fn return_host(&mut self) {
         let Some((name, starts)) = self.lost_in_run.clone() else { return };
         self.story.push(format!("the host of {name} returns"));

@@ -128,7 +128,7 @@ impl World {
         self.cluster.borrow_mut().view.servers[at].leaves_others = true;
     }
 
-    /// That of `restart --command`. Returns whether it has succeeded.
+    /// Runs the command of `restart --command`. Returns whether it has succeeded.
     fn run_user_command(&self, at: usize) -> bool {
         match self.happens().then(|| self.below(3)) {
             Some(0) => self.lose_disk(at),

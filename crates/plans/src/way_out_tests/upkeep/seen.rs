@@ -19,7 +19,7 @@ use std::time::Duration;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Work {
     RestartAll,
-    /// With `--command`.
+    /// A restart with `--command`.
     Upgrade,
     Restart(usize),
     Replace(usize),

@@ -170,7 +170,7 @@ pub(super) fn list_notes(keys: &[ChosenKey]) -> Vec<String> {
     notes.into_iter().flatten().collect()
 }
 
-/// `None` without names.
+/// Returns `None` if there are no names.
 pub(super) fn name_some(sentence: &str, names: BTreeSet<String>) -> Option<String> {
     join_some(names).map(|names| format!("{sentence}: {names}."))
 }

@@ -53,12 +53,12 @@ const SLICE_CONTROLLERS: [&str; 2] =
 /// Longer chains of owners are cycles.
 const MAX_OWNERS: usize = 16;
 
-/// Of the cluster as it is now.
+/// Facts about the cluster as it is now.
 #[derive(Debug, Default)]
 pub(super) struct Surroundings {
     /// Volumes and definitions of custom resources, by key.
     objects: BTreeMap<Vec<u8>, Vec<u8>>,
-    /// With the Service that has each.
+    /// The addresses in use, each with the Service that has it.
     addresses: BTreeMap<String, String>,
     has_unread_service: bool,
     /// By resource: encodings that its objects have, each with the last revision at which it was written.

@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-/// For all objects of one resource.
+/// The time limit for scanning all objects of one resource.
 const SCAN_TIMEOUT: Duration = Duration::from_secs(120);
 
 pub(in crate::maintain::keys) async fn observe_surroundings(

@@ -63,7 +63,7 @@ fn is_meant_to_stay(key: &PlannedKey, target: &Target) -> bool {
         })
 }
 
-/// Also if a controller has made another object of that name since.
+/// An object also counts as gone if a controller has made another object of that name since.
 fn is_gone(written: &[u8], live: &LiveKey) -> bool {
     let LiveKey::Present(live) = live else { return *live == LiveKey::Absent };
     let both = read_metadata(written).zip(read_metadata(&live.content.value));

@@ -10,7 +10,7 @@ fn to_state(object: &Value) -> KeyState {
     KeyState::new(KeyContent { value, ..KeyContent::default() }, 1, 1)
 }
 
-/// Its UID is its name.
+/// Builds a missing object whose UID is its name.
 fn missing(path: &str, owner: Option<&str>, mut object: Value) -> ChosenKey {
     if object.is_object() {
         let owners: Vec<Value> =

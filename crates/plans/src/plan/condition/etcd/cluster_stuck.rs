@@ -55,7 +55,7 @@ impl Condition for ClusterStuck {
         false
     }
 
-    /// That a survivor sees a leader passes, when the leader has lost its followers.
+    /// A survivor that still sees a leader stops seeing it once the leader has lost its followers.
     async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         let etcd = driver.etcd()?;
         let limit = Deadline::after(STEP_DOWN_TIMEOUT);
@@ -95,8 +95,8 @@ impl Condition for ClusterStuck {
 }
 
 impl ClusterStuck {
-    /// Those that have not accepted the connection in time. Also those that have accepted it and not answered, if so many refuse
-    /// theirs that there can be no quorum.
+    /// The members that have not accepted the connection in time. Members that have accepted it and not answered count too, if so many
+    /// refuse their connections that there can be no quorum.
     fn list_silent(
         &self,
         answers: &[(&String, Result<EtcdStatus, Trouble>)],

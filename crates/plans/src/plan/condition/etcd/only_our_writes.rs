@@ -189,7 +189,7 @@ impl OnlyOurWrites {
         }
     }
 
-    /// By revisions: each write raises it by one. `version` is that of the key of this run.
+    /// Checks by the revision, which each write raises by one. `version` is that of the key of this run.
     async fn check_revision_growth(
         &self,
         driver: &LiveDriver,
@@ -235,7 +235,7 @@ impl OnlyOurWrites {
         Ok(read.await?? + i64::try_from(self.bump).unwrap_or(0))
     }
 
-    /// By the entries of the server's log.
+    /// Checks by the entries of the server's log.
     async fn check_log_for_writes(&self, driver: &LiveDriver) -> Result<CheckResult, ErrorChain> {
         Ok(match self.count_log_writes(driver).await? {
             Ok(log) if log.writes == 0 && log.other_voters > self.compared_voters.unwrap_or(0) => {
@@ -290,7 +290,7 @@ async fn read_count(driver: &LiveDriver, record: Option<&Path>, of: &str) -> Res
 struct LogCount {
     dir: PathBuf,
     entries: i64,
-    /// Of clients.
+    /// The number of client writes.
     writes: i64,
     other_voters: usize,
 }

@@ -27,7 +27,7 @@ pub(super) async fn read_log(host: &dyn Host, log: &Path) -> Result<Vec<(u64, u6
     Ok(files)
 }
 
-/// Of another host through a copy, for which the unused end is not transferred.
+/// Reads a segment of another host through a copy, for which the unused end is not transferred.
 async fn read_segment(host: &dyn Host, path: &Path, deadline: Deadline) -> Result<Vec<u8>, ErrorChain> {
     if host.is_local() {
         return host.read_file(path, SEGMENT_LIMIT, deadline).await.map_err(ErrorChain::from);

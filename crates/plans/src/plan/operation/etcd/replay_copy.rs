@@ -189,7 +189,8 @@ impl ReplayCopy {
         }
     }
 
-    /// For a machine whose processes cannot be listed. The server of a killed run is ended by its watcher.
+    /// Waits for the lock on the database, on a machine whose processes cannot be listed. The server of a killed run is ended by its
+    /// watcher.
     async fn wait_until_unlocked(&self, host: &dyn Host, patience: Deadline) -> Result<(), ErrorChain> {
         let database = self.dir.join("member/snap/db");
         while host.is_locked(&database, Deadline::after(QUERY_TIMEOUT)).await? {

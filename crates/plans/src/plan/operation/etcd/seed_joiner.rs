@@ -126,7 +126,7 @@ impl SeedJoiner {
         publish_dir(host, consent, &part, &self.dir, self.owner).await
     }
 
-    /// As its server is given it.
+    /// The data directory as the server is given it.
     fn data_dir(&self) -> &Path {
         self.dir.ancestors().nth(self.part.components().count()).unwrap_or(&self.dir)
     }

@@ -52,7 +52,7 @@ impl Operation for VerifyWrites {
     }
 }
 
-/// With what to do about it.
+/// Turns the trouble into an error that says what to do about it.
 fn add_advice(trouble: Trouble) -> ErrorChain {
     if EtcdError::NoSpace.is_cause_of(&trouble) {
         return ErrorChain::from(trouble).advise(

@@ -53,7 +53,8 @@ impl RecoverySteps<'_> {
             step.what = format!("Start {name}; the leader sends it all data");
             step.why = "It joins with an empty data directory, without old data.".into();
             step.pre = vec![c.directory_of_new_cluster(site)];
-            // Not that it serves: it fetches everything before that, and the leader says when it is ready for a vote.
+            // The effect is that the server runs, not that it serves: it fetches everything before that, and the leader says when it is
+            // ready for a vote.
             step.effect = vec![site.running_condition()];
             step.settle_s = site.start_limit(SERVE_TIMEOUT_S);
             step.undo = site.undo_start(vec![c.directory_of_new_cluster(site)]);

@@ -174,7 +174,7 @@ fn find_address((member, site): Place<'_>) -> Option<String> {
         .or_else(|| member.peer_urls.first().cloned())
 }
 
-/// That of the backup on the same host, else Vault's default. A pod has several names that begin alike.
+/// The address that the backup has on the same host, else Vault's default. A pod has several names that begin alike.
 fn assume_address(member: &Member, backup: Option<&VaultData>) -> Option<String> {
     let api = Address::parse(&member.client_url(), false, 8200).ok()?;
     let is_here = |text: &str| {
