@@ -11,7 +11,7 @@ pub(crate) trait System: Sync {
     /// Reads the TLS files of the target; does not connect.
     fn open(&self, target: &Target) -> Result<Box<dyn Backend>, OpenError>;
 
-    /// The same for its locks. A system without locks refuses here.
+    /// Opens the target's lock service without connecting. A system without locks refuses here.
     fn open_locks(&self, target: &Target) -> Result<Box<dyn LockService>, OpenError>;
 
     fn discovery(&self) -> &dyn Discovery;

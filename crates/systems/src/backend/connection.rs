@@ -207,7 +207,7 @@ impl Connection {
         *self.staged_run.lock().unwrap_or_else(PoisonError::into_inner) = Some((run, last));
     }
 
-    /// Of several clusters, the wrong one may have been observed. A later recovery would take it for the one that was lost.
+    /// If several clusters answer, the wrong one may have been observed. A later recovery would take it for the one that was lost.
     pub(crate) fn settle_last_run(&self, options: &ObserveOptions, common: &CommonFacts) {
         let staged = self.staged_run.lock().unwrap_or_else(PoisonError::into_inner).take();
         if let Some((run, last)) = staged.filter(|_| !common.shows_several_clusters()) {
@@ -322,7 +322,7 @@ impl Connection {
         if let Some(containers) = &self.target.containers {
             super::workload::add_workload(containers.platform.as_ref(), &mut common, &mut native);
         }
-        // By name: ids may be hashes, whose order differs from cluster to cluster.
+        // Members are sorted by name, because ids may be hashes, whose order differs from cluster to cluster.
         common.members.sort_by(|a, b| (&a.name, &a.id).cmp(&(&b.name, &b.id)));
         Facts {
             format: crate::facts::FACTS_FORMAT,

@@ -36,7 +36,7 @@ pub struct KeyWrite<'a> {
 }
 
 impl KeyWrite<'_> {
-    /// With an allowance for what surrounds it in a request.
+    /// The size includes an allowance for what surrounds the write in a request.
     pub fn count_bytes(&self) -> usize {
         const FRAME_BYTES: usize = 32;
         let acl =
@@ -54,7 +54,7 @@ impl KeyWrite<'_> {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum WriteOutcome {
-    /// With their position, if the answer has it.
+    /// The keys were written. The value is their position, if the answer has it.
     Written(Option<i64>),
     /// A condition does not hold: with its place in the list, if the answer has it.
     Conflict(Option<usize>),
@@ -94,10 +94,10 @@ pub type KeyVisitor<'v> = dyn FnMut(&[u8], &KeyState) -> ControlFlow<()> + 'v;
 
 #[async_trait(?Send)]
 pub trait KeyStore {
-    /// For one call.
+    /// The most keys that one call accepts.
     fn max_keys(&self) -> usize;
 
-    /// In the same order, and with every write that was acknowledged before.
+    /// Returns the keys in the given order. The result includes every write that was acknowledged before the call.
     async fn read(&self, keys: &[&[u8]], deadline: Deadline) -> Result<Vec<LiveKey>, Trouble>;
 
     /// The position of the last change of each key, where that is cheaper than [`KeyStore::read`] and nothing changes without it.

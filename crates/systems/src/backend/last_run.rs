@@ -22,13 +22,13 @@ const LAST_RUN_FORMAT: StoredFormat = StoredFormat::with_number("the record of t
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct LastRun {
     pub taken_at: Option<Timestamp>,
-    /// By id.
+    /// The listed members, by id.
     pub members: BTreeMap<String, ListedMember>,
     #[serde(default)]
     pub votes: VoteRule,
-    /// By hex id.
+    /// The metrics of each etcd member, by hex id.
     pub etcd_metrics: BTreeMap<String, EtcdMetrics>,
-    /// By client address.
+    /// The metrics of each ZooKeeper server, by client address.
     #[serde(default)]
     pub zookeeper_metrics: BTreeMap<String, ZookeeperMetrics>,
     /// A lower revision later means that data was lost.
@@ -45,12 +45,12 @@ pub struct LastRun {
     pub before_recovery: Option<u64>,
     #[serde(default)]
     pub cluster_id: String,
-    /// Of a system that counts no elections.
+    /// The term, kept for a system that does not count its elections.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub term: Option<u64>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub departed: Vec<DepartedServer>,
-    /// Of the runs before, the oldest first.
+    /// The samples of earlier runs, the oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub samples: Vec<Sample>,
 }
@@ -181,7 +181,7 @@ fn copy_last_run(from: &Path, to: &Path, key: &str) {
     }
 }
 
-/// For a cluster that no longer exists.
+/// Deletes the last run of a cluster that no longer exists.
 pub fn delete_last_run(dir: &Path, key: &str) {
     let path = state_file(dir, key);
     if check_version(&path).is_ok() {

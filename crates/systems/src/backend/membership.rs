@@ -37,7 +37,7 @@ pub trait Membership {
         deadline: Deadline,
     ) -> Result<String, MemberChangeError>;
 
-    /// The same for a server whose name may say its id.
+    /// Adds a server whose name may determine its id.
     async fn add_named_member(
         &self,
         consent: &Consent,
@@ -105,12 +105,12 @@ pub struct NewMember<'a> {
 #[derive(Debug, Clone, Copy)]
 pub enum ProposedChange<'a> {
     Add(NewMember<'a>),
-    /// The id.
+    /// Removes the member with this id.
     Remove(&'a str),
-    /// The id.
+    /// Promotes the member with this id.
     Promote(&'a str),
     MoveLeader,
-    /// The id.
+    /// Updates the member with this id.
     Update(&'a str),
 }
 
@@ -130,7 +130,7 @@ impl<'a> From<&'a MembershipChange> for ProposedChange<'a> {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ChangeObstacle {
-    /// A lower-case phrase.
+    /// The reason, as a lower-case phrase.
     pub why: String,
     /// What to do instead, as sentences.
     pub instead: Advice,

@@ -14,9 +14,9 @@ pub struct RunMemory(Mutex<Option<Runs>>);
 
 #[derive(Debug)]
 struct Runs {
-    /// Without metrics.
+    /// The latest run, without its metrics.
     latest: LastRun,
-    /// Of these two, only the time and the metrics are kept.
+    /// `older` and `newer` keep only the time and the metrics.
     older: LastRun,
     newer: LastRun,
 }

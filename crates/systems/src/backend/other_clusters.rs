@@ -30,13 +30,13 @@ pub(crate) struct ReportedLeader {
     /// Its id or peer address; those of all servers that it may be. Empty if the server reports neither.
     pub(crate) candidates: Vec<String>,
     pub(crate) cluster_id: Option<String>,
-    /// Of ZooKeeper, where a server can have several names: the epoch.
+    /// The leader's epoch. It is set for ZooKeeper, where a server can have several names.
     pub(crate) epoch: Option<u64>,
-    /// Of ZooKeeper: the peer addresses in the list of the server.
+    /// The peer addresses in the member list of a ZooKeeper server.
     pub(crate) peers: Vec<String>,
-    /// Of ZooKeeper: whether the server is that leader. It can then still have the list of the data that it was restored from.
+    /// Whether the reporting ZooKeeper server is that leader. It can then still have the member list of the data that it was restored from.
     pub(crate) is_reporter: bool,
-    /// Of Vault: it has data, and reports nothing until it is unsealed.
+    /// A sealed Vault server has data, and reports nothing until it is unsealed.
     pub(crate) is_sealed: bool,
 }
 
@@ -119,7 +119,7 @@ fn is_unexplained(source: &impl LeaderSource, server: &ForeignServer, common: &C
     !has_other_id && (is_unlisted(source, server, common) || common.members.is_empty() && !is_silent)
 }
 
-/// Each address once.
+/// Asks each address only once.
 async fn ask_servers(
     source: &impl LeaderSource,
     servers: Vec<ForeignServer>,

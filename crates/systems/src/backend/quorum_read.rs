@@ -62,7 +62,7 @@ pub(crate) async fn time_read<T, E>(read: impl Future<Output = Result<T, E>>) ->
 
 pub(crate) struct FailedRead {
     pub(crate) trouble: Trouble,
-    /// Of the last attempt alone.
+    /// The duration of the last attempt alone.
     pub(crate) took_ms: f64,
     /// The server's words for the attempt before it.
     pub(crate) earlier_refusal: Option<Reason>,

@@ -9,21 +9,21 @@ use std::collections::BTreeMap;
 /// The time for which the thresholds on counters are stated.
 const KEPT_FOR: SignedDuration = SignedDuration::from_mins(15);
 
-/// So there are seven samples at most.
+/// This distance between samples limits their number to seven.
 const LEAST_DISTANCE: SignedDuration = SignedDuration::from_mins(3);
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Sample {
     pub taken_at: Timestamp,
-    /// By hex id.
+    /// The metrics of each etcd member, by hex id.
     pub etcd_metrics: BTreeMap<String, EtcdMetrics>,
-    /// By client address.
+    /// The metrics of each ZooKeeper server, by client address.
     pub zookeeper_metrics: BTreeMap<String, ZookeeperMetrics>,
     pub term: Option<u64>,
 }
 
-/// Those of `last`, the oldest first, for the run after it.
+/// The samples of `last` that the next run keeps, the oldest first.
 pub(super) fn keep_samples(last: LastRun, now: Timestamp) -> Vec<Sample> {
     let LastRun { mut samples, taken_at, etcd_metrics, zookeeper_metrics, term, .. } = last;
     if let Some(taken_at) = taken_at
@@ -59,7 +59,7 @@ mod tests {
         Timestamp::from_second(1_800_000_000 + 60 * minute).expect("valid")
     }
 
-    /// In minutes, for the last of these runs.
+    /// The beginnings for the last of these runs, in minutes.
     fn find_beginnings(runs: &[i64]) -> Vec<Option<i64>> {
         let (now, earlier) = runs.split_last().expect("valid");
         let last = earlier.iter().fold(LastRun::default(), |last, minute| LastRun {

@@ -9,7 +9,7 @@ use async_trait::async_trait;
 use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 
-/// On ZooKeeper it is a child of the root.
+/// On ZooKeeper, this key is a child of the root.
 pub const MARK_KEY: &str = "quorate.upkeep";
 
 /// A run that is killed leaves its mark. It counts for this long after it was written.
@@ -50,7 +50,7 @@ impl UpkeepMark {
         MARK_FORMAT.parse(value).ok()
     }
 
-    /// As a phrase.
+    /// A phrase that names the operator and the run.
     pub fn describe(&self) -> String {
         let operator = self.holder.as_ref().map_or("another operator", |holder| &holder.operator);
         format!("{operator} runs the {} {}", self.work.as_deref().unwrap_or("restart"), self.run)
@@ -80,7 +80,7 @@ pub trait MarkStore {
     /// What this member has; it needs no quorum.
     async fn read_mark(&self, endpoint: &str, deadline: Deadline) -> Result<Option<Vec<u8>>, Trouble>;
 
-    /// The same with the login that writes it.
+    /// Reads the mark with the login that writes it.
     async fn read_own_mark(&self, endpoint: &str, deadline: Deadline) -> Result<Option<Vec<u8>>, Trouble> {
         self.read_mark(endpoint, deadline).await
     }

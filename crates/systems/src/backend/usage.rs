@@ -45,7 +45,7 @@ pub struct FurtherSettings {
     pub values: BTreeMap<String, String>,
     /// Connections from one address to the client port.
     pub client_limit: Option<u64>,
-    /// The same for the peer port.
+    /// The limit of connections from one address to the peer port.
     pub peer_limit: Option<u64>,
     pub heap: Option<JavaHeap>,
 }
@@ -56,7 +56,7 @@ pub struct JavaHeap {
     pub limit_bytes: u64,
 }
 
-/// Errors are phrases.
+/// The errors of these methods are phrases.
 #[async_trait(?Send)]
 pub trait UsageSource {
     /// The caller sets the time of the reading.

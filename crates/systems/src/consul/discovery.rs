@@ -19,7 +19,7 @@ use std::path::{Path, PathBuf};
 
 const DEFAULT_HTTP_PORT: i64 = 8500;
 
-/// About 400,000 sockets.
+/// This limit is enough for about 400,000 sockets.
 const SOCKET_TABLE_LIMIT: u64 = 64 << 20;
 
 /// The settings that decide whether a Consul server without data joins its cluster.
@@ -33,7 +33,7 @@ pub struct ConsulSetup {
     /// It is used instead of the file `node-id`.
     pub node_id: Option<String>,
     pub gossip_key: Option<Secret>,
-    /// For RPC between servers.
+    /// The CA for RPC between servers.
     pub ca_file: Option<PathBuf>,
     /// `raft_logstore.backend`, if it is set.
     pub log_store: Option<ConsulLogStore>,

@@ -165,7 +165,7 @@ fn security_config(
             "https": { "verify_incoming": setup.client_cert_auth },
             "internal_rpc": { "verify_server_hostname": true },
         },
-        // On by default since 1.14.
+        // Connect is on by default since Consul 1.14.
         "connect": { "enabled": true },
         // 16 bytes select AES-128.
         "encrypt": encode_base64(&setup.secret[16..]),

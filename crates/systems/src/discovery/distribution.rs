@@ -24,7 +24,7 @@ const ARGUMENTS: [(&str, Distribution); 5] = [
 ];
 
 impl Distribution {
-    /// By its paths, which are also in a config file.
+    /// Recognises the distribution by the member's paths, which are also in a config file.
     pub fn recognise(member: &DeclaredMember) -> Option<Distribution> {
         let has_manifest = |name: &str| matches!(&member.service, Some(ServiceManager::StaticPod(manifest)) if manifest.0.ends_with(name));
         match member.data_dir.as_deref()? {
@@ -37,7 +37,7 @@ impl Distribution {
         }
     }
 
-    /// With the data directory of one of its members, if that is declared.
+    /// Returns the distribution, and the data directory of one of its members if that is declared.
     pub fn find_in<'a>(
         target: Option<&'a Target>,
         facts: Option<&Facts>,

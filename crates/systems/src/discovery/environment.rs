@@ -19,7 +19,7 @@ use std::thread::JoinHandle;
 
 const PREFIX: &str = "ETCD_";
 
-/// Of a member without `--name`.
+/// The name of a member without `--name`.
 const DEFAULT_NAME: &str = "default";
 
 /// Start times are equal up to rounding.
@@ -30,7 +30,7 @@ const TOLERANCE_SECONDS: f64 = 0.05;
 pub struct LocalEnvironments {
     listing: Option<JoinHandle<ProcessList>>,
     list: ProcessList,
-    /// By the start of the server, as bits, and by its arguments.
+    /// The processes, by the server's start time (as bits) and its arguments.
     found: BTreeMap<(Option<u64>, Vec<String>), FoundProcess>,
 }
 
@@ -148,7 +148,7 @@ fn find_environment(
     }
 }
 
-/// For a member whose host the config file names.
+/// Reads the variables of a member whose host the config file names.
 pub(super) async fn read_variables_on_host(
     host: &dyn Host,
     member: &str,

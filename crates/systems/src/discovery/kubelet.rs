@@ -8,7 +8,7 @@ use crate::transport::Deadline;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 
-/// Of kubeadm, and of RKE2.
+/// The manifest directories of kubeadm and RKE2.
 const USUAL_DIRS: [&str; 2] = ["/etc/kubernetes/manifests", "/var/lib/rancher/rke2/agent/pod-manifests"];
 
 /// A machine without this directory has no kubelet.

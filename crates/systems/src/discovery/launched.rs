@@ -111,7 +111,7 @@ async fn read_bytes(host: &dyn Host, path: &Path, deadline: Deadline) -> Result<
     host.read_file(path, FILE_LIMIT, deadline).await.map_err(|error| SettingsError::from_host(error, path))
 }
 
-/// `etcd` of `etcd.service`.
+/// `etcd.service` → `etcd`.
 pub(super) fn unit_name(unit: &str) -> &str {
     unit.strip_suffix(".service").unwrap_or(unit)
 }

@@ -13,7 +13,7 @@ pub(crate) fn read_memory(pid: u32) -> Option<ProcessMemory> {
     Some(ProcessMemory { used_bytes, limit_bytes })
 }
 
-/// In bytes.
+/// The machine's total memory, in bytes.
 pub(crate) fn read_machine_memory() -> Option<u64> {
     find_kibibytes(&trust::read_record(Path::new("/proc/meminfo")).ok()?, "MemTotal:")
 }

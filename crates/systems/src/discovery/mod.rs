@@ -58,7 +58,7 @@ use std::path::{Path, PathBuf};
 #[derive(Debug, Clone, PartialEq)]
 pub struct InstalledServer {
     pub backend: BackendKind,
-    /// Its member's name.
+    /// The name of the server's member.
     pub name: String,
     /// An address at which clients on its machine reach it.
     pub endpoint: String,
@@ -77,7 +77,7 @@ pub struct InstalledServer {
     pub vault: Option<VaultSetup>,
     /// How it was found, such as `the unit etcd`.
     pub found_as: String,
-    /// If it runs.
+    /// The process id, if the server is running.
     pub pid: Option<u32>,
     /// Set if its address is known, but not all of the rest. Then it can be asked, but not be declared.
     pub unread: Option<Denied>,
@@ -169,7 +169,7 @@ pub async fn find_servers(
     find_servers_of(&BackendKind::ALL, host, at, all, deadline).await
 }
 
-/// The same for some systems. Over ssh, each server that is found takes dozens of commands.
+/// Finds the servers of the given systems only. Over ssh, each server that is found takes dozens of commands.
 pub async fn find_servers_of(
     systems: &[BackendKind],
     host: &dyn Host,

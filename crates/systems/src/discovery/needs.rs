@@ -24,7 +24,7 @@ pub(crate) async fn is_missing(
     matches!(host.real_path(&path, deadline).await, Err(HostError::NotFound(_)))
 }
 
-/// Not for a container, whose program is not on its host.
+/// Does not apply to a container, whose program is not on its host.
 pub(super) async fn find_missing_program(
     server: &LaunchedServer,
     host: &dyn Host,

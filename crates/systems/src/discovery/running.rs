@@ -12,7 +12,7 @@ use std::path::PathBuf;
 #[derive(Debug, Default)]
 pub(super) struct RunningServers {
     pub(super) servers: Vec<LaunchedServer>,
-    /// Commands of kubelets.
+    /// The commands of the running kubelets.
     pub(super) kubelets: Vec<LaunchCommand>,
     /// Process ids of servers in pods: only a manifest shows whether the machine's own administrator started them.
     in_pods: Vec<(BackendKind, u32)>,

@@ -31,7 +31,7 @@ pub struct HostQuestion {
     host: HostSpec,
     /// The arguments of a server whose settings are all in variables.
     cmdline: Option<Vec<String>>,
-    /// Of its static pod.
+    /// The manifest of the server's static pod.
     manifest: Option<PathBuf>,
 }
 

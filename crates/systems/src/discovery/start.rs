@@ -28,11 +28,11 @@ pub(super) const FILE_LIMIT: u64 = 1 << 20;
 pub struct StartPlace<'a> {
     pub service: &'a ServiceStart,
     pub data_dir: &'a Path,
-    /// As it is declared, or was found.
+    /// The WAL directory, as it is declared or was found.
     pub wal_dir: Option<&'a Path>,
     /// The file of settings that its process was seen with. It counts if the service does not show the server's command.
     pub seen_settings: Option<&'a Path>,
-    /// Its server, if that runs.
+    /// The server's process, if it is running.
     pub process: Option<&'a Process>,
     pub validation: Validation<'a>,
 }

@@ -44,7 +44,7 @@ fn is_k3s(command: &LaunchCommand) -> bool {
 
 async fn find_k3s_settings(server: &LaunchedServer, host: &dyn Host, deadline: Deadline) -> PathBuf {
     let mut command = server.command.clone();
-    // Its process does not show the other arguments, but its unit does.
+    // The process of k3s does not show the other arguments, but its unit does.
     if let (Some(_), Some(ServiceManager::Systemd(Unit(unit)))) = (server.pid, &server.service)
         && let Ok(unit) = read_unit_command(host, unit, deadline).await
         && let Some((_, unit)) = find_server_command(&unit)

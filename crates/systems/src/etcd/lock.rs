@@ -113,7 +113,7 @@ impl EtcdLocks {
                 None => Ok(()),
             }
         };
-        // For the connection and the login, during which other requests wait.
+        // The timeout covers the connection and the login, during which other requests wait.
         self.failover.until_moved(self.request_once(Deadline::after(REQUEST_TIMEOUT), watch)).await
     }
 }
@@ -264,7 +264,7 @@ struct EtcdEntry<'a> {
     record: String,
     /// create_revision of the key, once it is written.
     created: Cell<i64>,
-    /// As it was read with the token, if the lock was free.
+    /// The epoch that was read with the token, if the lock was free.
     epoch: Cell<Option<u64>>,
 }
 

@@ -5,7 +5,7 @@ use crate::host::launch::LaunchCommand;
 
 const IMPOSSIBLE: &str = "/dev/null/quorate";
 
-/// With other values of these it would write files, or start for real.
+/// With other values for these flags, etcd would write files or really start.
 const OWN_VALUES: [(&str, &str); 2] = [("data-dir", IMPOSSIBLE), ("log-outputs", "stderr")];
 
 const LEFT_OUT: [&str; 4] = ["wal-dir", "log-output", "enable-log-rotation", "log-rotation-config-json"];
@@ -53,7 +53,7 @@ fn find_stand_in(flag: &str) -> Option<&'static str> {
     own.or(is_secret.then_some("hidden"))
 }
 
-/// By etcdmain/etcd.go, pkg/flags and Go's package flag.
+/// The patterns come from etcdmain/etcd.go, pkg/flags and Go's package flag.
 fn find_rejection(output: &str) -> Option<String> {
     // systemd shows an argument with a blank as two.
     if output.contains("is not a valid flag") {
@@ -114,7 +114,7 @@ mod tests {
         assert_eq!(build("etcd", &[("ETCD_CONFIG_FILE", "/f")]), None);
     }
 
-    /// As 3.4.23 and 3.6.16 print them.
+    /// The messages are as etcd 3.4.23 and 3.6.16 print them.
     #[test]
     fn only_errors_of_the_settings_are_rejections() {
         let why = r#"invalid value "8GB" for ETCD_QUOTA_BACKEND_BYTES: parse error"#;

@@ -27,7 +27,7 @@ const PROGRAM: ServerProgram = ServerProgram {
     download_url: "https://kubernetes.io/releases/download/",
 };
 
-/// For the user `admin`. The server listens on the loopback interface only.
+/// The length of the token of the user `admin`. The server listens on the loopback interface only.
 const TOKEN_BYTES: usize = 16;
 
 const KUBECONFIG: &str = "kubeconfig";

@@ -27,7 +27,7 @@ pub(super) const TLS_DIR: &str = "tls";
 /// leader tries to transfer its role first.
 pub(super) const DISCARD_STOP_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// For servers whose data is kept.
+/// The stop timeout for servers whose data is kept.
 const KEEP_STOP_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// From TERM to KILL, as a service manager does it. etcd waits about 10 s for a frozen client, and much longer for one that has
@@ -355,7 +355,7 @@ fn remove_tree(dir: &Path) -> Result<(), LabError> {
     }
 }
 
-/// `9`, `KILL`, `SIGKILL`.
+/// Accepts a number or a name: `9`, `KILL`, `SIGKILL`.
 pub fn parse_signal(text: &str) -> Result<Signal, LabError> {
     const NAMES: &[(&str, Signal)] = &[
         ("HUP", Signal::HUP),

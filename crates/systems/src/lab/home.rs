@@ -17,7 +17,7 @@ use std::time::Duration;
 /// File that marks the directory of a lab. It is a copy of the registry entry, and commands lock it.
 pub(super) const MARKER_FILE: &str = ".quorate-lab";
 
-/// Of the registry entry and of the marker.
+/// The format of the registry entry and of the marker.
 const ENTRY_FORMAT: StoredFormat = StoredFormat::with_number("the lab", 1);
 
 /// Prefix of an entry while it is written, before the process id of the writer.

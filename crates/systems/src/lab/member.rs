@@ -46,7 +46,7 @@ pub trait LabServer: Sync {
         Box::pin(async { Ok(()) })
     }
 
-    /// Of that, only what a key holder does.
+    /// Does only the part of `activate` that a key holder does.
     fn unseal<'a>(
         &self,
         _: &'a Lab,
@@ -60,7 +60,7 @@ pub trait LabServer: Sync {
 
 #[derive(Debug)]
 pub struct PortRole {
-    /// `client`, `peer`.
+    /// A name such as `client` or `peer`.
     pub name: &'static str,
     /// Default port number, used if every member has its own address.
     pub usual: u16,
@@ -94,7 +94,7 @@ impl MemberLocation {
 #[derive(Debug)]
 pub struct ClusterSetup<'a> {
     pub program: PathBuf,
-    /// For example `3.6.16`.
+    /// The server version, such as `3.6.16`.
     pub version: String,
     /// Unique to this cluster.
     pub token: String,

@@ -34,9 +34,9 @@ const PROGRAM_POSITION: usize = 4;
 /// How the namespaces are created.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Sandbox {
-    /// With the rights of root.
+    /// The sandbox runs with the rights of root.
     Privileged,
-    /// In a user namespace.
+    /// The sandbox runs in a user namespace.
     Unprivileged,
 }
 
@@ -64,7 +64,7 @@ impl Sandbox {
         Err(ErrorChain::msg(why))
     }
 
-    /// The same server in a sandbox, where only `endpoint` reaches it.
+    /// Wraps the server in a sandbox, where only `endpoint` reaches it.
     pub(super) fn wrap_server(
         self,
         mut spec: MemberSpec,

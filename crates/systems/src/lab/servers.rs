@@ -13,7 +13,7 @@ use std::time::Duration;
 
 #[derive(Debug)]
 pub struct ServerProgram {
-    /// Its name for `scripts/servers`.
+    /// The name by which `scripts/servers` knows the server.
     pub server: &'static str,
     /// Environment variable with the path of the program.
     pub variable: &'static str,
@@ -104,11 +104,11 @@ impl ProgramOrigin {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct InstalledServer {
-    /// Its name for `scripts/servers`.
+    /// The name by which `scripts/servers` knows the server.
     pub server: &'static str,
     /// The program, or the directory of jars; absolute.
     pub path: PathBuf,
-    /// Such as `3.6.16`.
+    /// A version such as `3.6.16`.
     pub version: String,
     pub origin: ProgramOrigin,
 }
@@ -125,7 +125,7 @@ pub struct ServerCandidate {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Unusable {
-    /// Not a program, or not a directory of jars.
+    /// The path is not a program, or not a directory of jars.
     Absent,
     /// It does not report a version of this server.
     Silent,

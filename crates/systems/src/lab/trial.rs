@@ -44,10 +44,10 @@ pub struct TrialRequest<'a> {
     pub client_name: &'a str,
     /// Further DNS names of the server's certificate.
     pub server_names: &'a [&'a str],
-    /// Private and empty.
+    /// A private, empty directory.
     pub dir: &'a Path,
     pub search: &'a ServerSearch<'a>,
-    /// This program.
+    /// The path of the running program.
     pub quorate: &'a Path,
     pub now: Timestamp,
 }
@@ -55,7 +55,7 @@ pub struct TrialRequest<'a> {
 pub struct TrialServer<'a> {
     location: MemberLocation,
     spec: MemberSpec,
-    /// With the token of the server, if it has one.
+    /// The target includes the server's token, if it has one.
     pub target: Target,
     child: Option<Child>,
     lab: Option<LabControl<'a>>,
@@ -233,7 +233,7 @@ impl<'a> TrialServer<'a> {
         }
     }
 
-    /// Its files do not change during `read`.
+    /// Pauses the server, so that its files do not change during `read`.
     pub fn while_paused<T>(&self, read: impl FnOnce() -> T) -> Result<T, TrialEnd> {
         let Some(child) = &self.child else { return Ok(read()) };
         process::send_signal(child.id(), Signal::STOP)?;

@@ -26,7 +26,7 @@ pub struct UpRequest {
     /// Absolute; must be empty or missing. By default under the state directory.
     pub dir: Option<PathBuf>,
     pub nodes: usize,
-    /// By default the first version that is found.
+    /// The default is the first version that is found.
     pub version: Option<String>,
     pub tls: Option<TlsRequest>,
     /// Run each member in its own network namespace.

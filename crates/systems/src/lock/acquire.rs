@@ -19,7 +19,7 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Clone, Copy)]
 pub struct WaitRules {
-    /// For a lock that another client holds; `None` waits without a limit.
+    /// How long to wait for a lock that another client holds; `None` waits without a limit.
     pub limit: Option<Duration>,
     /// Whether to wait also for a cluster that does not answer.
     pub for_cluster: bool,

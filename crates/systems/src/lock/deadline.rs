@@ -99,7 +99,7 @@ pub struct StopSchedule {
     pub stop_by: BootTime,
     /// Between TERM and KILL.
     pub grace: Duration,
-    /// From then on it must end, whatever the lock does.
+    /// From this time on, the command must end, whatever happens to the lock.
     pub end_from: Option<BootTime>,
     /// When TERM was sent.
     pub terminated: Option<BootTime>,

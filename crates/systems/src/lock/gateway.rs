@@ -17,14 +17,14 @@ pub(crate) fn describe_gateway_answer(answer: &HttpResponse, system: &str) -> Tr
     Trouble::new(TroubleKind::WrongService, Reason::new(ReasonKind::GatewayAnswered, detail))
 }
 
-/// For HTTP status 429.
+/// Describes a response with HTTP status 429.
 pub(crate) fn describe_rate_limit(message: &str) -> Trouble {
     let detail =
         format!("the server or its gateway limits requests, with HTTP status 429{}", shorten(message));
     Trouble::new(TroubleKind::ServerError, detail)
 }
 
-/// With a colon before it. Empty for a web page.
+/// The start of the text, after a colon. The result is empty for a web page.
 fn shorten(text: &str) -> String {
     let start: String = text.trim().chars().take(MAX_SHOWN_CHARS).collect();
     if start.is_empty() || start.starts_with('<') {

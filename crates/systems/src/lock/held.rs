@@ -54,7 +54,7 @@ pub enum LockEnd {
 /// How a command under a lock ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum CommandEnd {
-    /// By itself, while the lock was ours as far as is known.
+    /// The command ended by itself, while the lock was ours as far as is known.
     Exited(u8),
     /// It was ended, or ended itself, after the lock was lost.
     LockLost(String),
@@ -77,7 +77,7 @@ impl<'s> HeldLock<'s> {
         self.session.id()
     }
 
-    /// For the TTL that the servers have granted.
+    /// The longest grace period that fits the TTL that the servers have granted.
     pub fn longest_grace(&self) -> Duration {
         super::deadline::find_longest_grace(self.renewal.ttl, self.session.shortest_renewal())
     }

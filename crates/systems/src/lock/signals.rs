@@ -86,7 +86,7 @@ impl CaughtSignals {
     /// After Ctrl-C, a shell goes on with its loop or script unless its child has died of that signal. Returns without Ctrl-C, and
     /// if the exit code is that of a command that has handled it.
     pub fn die_if_interrupted(mut self, exit_code: u8) {
-        // Also of one that comes between now and the exit.
+        // The process also dies of a SIGINT that arrives between now and the exit.
         if self.caught.iter().any(|caught| caught.signal == Signal::INT) {
             let _ =
                 signal_hook::flag::register_conditional_default(Signal::INT.as_raw(), Arc::new(true.into()));
@@ -126,7 +126,7 @@ fn asks_to_end(signal: Signal) -> bool {
     !matches!(signal, Signal::USR1 | Signal::USR2)
 }
 
-/// As in a shell.
+/// The exit code that a shell reports for a command that died of this signal.
 pub fn signal_exit_code(signal: Signal) -> u8 {
     128 + signal.as_raw() as u8
 }
@@ -167,7 +167,7 @@ pub(super) enum SignalStep {
 pub(super) struct EndRequests(Vec<(Signal, BootTime)>);
 
 impl EndRequests {
-    /// For a signal that the command does not have yet.
+    /// Decides what to do about a signal that the command has not received yet.
     pub(super) fn next_step(&mut self, signal: Signal, now: BootTime) -> SignalStep {
         if !matches!(signal, Signal::INT | Signal::TERM) {
             return SignalStep::Forward;

@@ -161,7 +161,6 @@ impl CommitMeasurement {
         }
     }
 
-    /// How many failed.
     pub fn count_failures(&self) -> u64 {
         self.errors.iter().map(|e| e.count).sum()
     }

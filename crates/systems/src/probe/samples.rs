@@ -47,7 +47,7 @@ pub struct Bucket {
 }
 
 impl Samples {
-    /// From durations in milliseconds; `None` without any.
+    /// The durations are in milliseconds. Returns `None` if there are no durations.
     pub fn new(mut durations: Vec<f64>) -> Option<Samples> {
         // The clock counts nanoseconds; smaller differences of floats are noise.
         for duration in &mut durations {
@@ -57,7 +57,6 @@ impl Samples {
         (!durations.is_empty()).then_some(Samples { sorted: durations })
     }
 
-    /// Number of samples.
     pub fn count(&self) -> u64 {
         self.sorted.len() as u64
     }

@@ -25,7 +25,7 @@ pub struct VaultSetup {
     pub node_id: Option<String>,
     /// `HOST:PORT`; `None` if only the server can work it out.
     pub cluster_address: Option<String>,
-    /// That of a server without data.
+    /// The log store that a server without data uses.
     pub log_store: ConsulLogStore,
     /// The service that unseals it; `None` if key holders do.
     pub seal: Option<String>,
@@ -55,7 +55,7 @@ pub(super) fn is_server(command: &LaunchCommand) -> bool {
     matches!(command.program(), "vault" | "bao") && command.argv.get(1).is_some_and(|word| word == "server")
 }
 
-/// Of a directory, a server reads only these.
+/// In a config directory, a server reads only the JSON and HCL files.
 pub(super) fn is_settings_file(path: &Path) -> bool {
     path.extension().is_some_and(|end| end == "json" || end == "hcl")
 }

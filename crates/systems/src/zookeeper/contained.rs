@@ -171,7 +171,7 @@ fn find_stores(reader: &ServerReader<'_>, endpoint: &str) -> Option<TlsFiles> {
     Some(TlsFiles { server_name: own.and_then(|own| choose_server_name(&own, endpoint)), ..files })
 }
 
-/// That of Bitnami's variables, else the section `Client` of a JAAS file.
+/// The account in Bitnami's variables, or else in the section `Client` of a JAAS file.
 fn find_account(reader: &ServerReader<'_>) -> Option<Auth> {
     let to_auth = |user: &str, password: &str| Auth::Sasl {
         user: user.to_owned(),

@@ -23,7 +23,7 @@ use std::path::{Path, PathBuf};
 /// The script that starts the server, for units that are not running.
 const START_SCRIPT: &str = "zkServer.sh";
 
-/// Those of Kafka, and of Confluent's packages of it. Their argument is the configuration.
+/// The start scripts of Kafka, and of Confluent's Kafka packages. Their argument is the configuration.
 const KAFKA_SCRIPTS: [&str; 2] = ["zookeeper-server-start.sh", "zookeeper-server-start"];
 
 const MYID_LIMIT: u64 = 4096;

@@ -38,7 +38,7 @@ const WATCH_TIME: Duration = Duration::from_secs(30);
 
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
-/// For sessions that only read.
+/// The timeout of sessions that only read.
 const READER_TIMEOUT: Duration = Duration::from_secs(4);
 
 pub(super) struct ZookeeperLocks {
@@ -258,7 +258,6 @@ fn describe_entry(key: String, (data, stat): (Vec<u8>, Stat)) -> QueueEntry {
     }
 }
 
-/// Our own nodes.
 #[derive(Debug, Clone, Default)]
 struct OwnNodes {
     /// The one that kazoo sees.

@@ -61,7 +61,7 @@ const SAMPLES: &[&str] = &[
 const SYNCS: &[&str] = &["raft.leader.dispatchLog", "raft.rpc.appendEntries.storeLogs"];
 /// Told once for each peer, by a label.
 const HEARTBEAT: &str = "raft.replication.heartbeat";
-/// Of the Raft library.
+/// The timers of the Raft library.
 const TIMERS: [(Stage, &str); 7] = [
     (Stage::Quorum, "raft.commitTime"),
     (Stage::Sync, SYNCS[0]),
@@ -114,14 +114,14 @@ pub(crate) struct Sample<'a> {
 }
 
 impl Sample<'_> {
-    /// In that mode, Consul counts the requests above a limit, and serves them.
+    /// In permissive mode, Consul counts the requests above a limit, and serves them.
     fn is_permissive(&self) -> bool {
         self.labels.get("mode").is_some_and(|mode| mode == "permissive")
     }
 }
 
 impl MetricsPage<'_> {
-    /// Those of Raft, and the system's own.
+    /// Adds the timers of Raft, and the system's own `timers`.
     pub(crate) fn add_timers(
         &self,
         timers: &[(Stage, &'static str)],
@@ -140,7 +140,7 @@ impl MetricsPage<'_> {
         }
     }
 
-    /// Without requests, which each system names in its own way.
+    /// The reading has no requests yet, because each system names them in its own way.
     pub(crate) fn start_reading(
         &self,
         gauges: &[(activity::Gauge, &'static str)],

@@ -6,7 +6,7 @@ use crate::value::parse_go_duration_ms;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 
-/// `/v1/agent/self`.
+/// The response of `/v1/agent/self`.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub(super) struct Agent {

@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 
 /// Later versions allow 128.
 const MAX_OPERATIONS: usize = 64;
-/// So many values of 512 KiB fit into an answer that quorate accepts.
+/// This number of 512 KiB values fits into a response that quorate accepts.
 const VALUES_AT_A_TIME: usize = 16;
 /// The default of `txn_max_req_len`.
 const MAX_TRANSACTION_BYTES: usize = 512 << 10;
@@ -76,7 +76,7 @@ fn name_endpoint(key: &[u8]) -> String {
     format!("kv/{}", percent_encode(key, NON_ALPHANUMERIC))
 }
 
-/// With the index 0, the key must not exist.
+/// An index of 0 requires that the key does not exist.
 fn encode_write(write: &KeyWrite<'_>) -> Option<Value> {
     let (key, index) = (std::str::from_utf8(write.key).ok()?, write.expected.unwrap_or(0));
     Some(match write.content {

@@ -124,7 +124,7 @@ impl MarkStore for Consul {
         {
             return Ok(false);
         }
-        // With the index 0, the key must not exist.
+        // An index of 0 requires that the key does not exist.
         let index = found.map_or(0, |key| key.modify_index);
         let operation = match new {
             Some(value) => {

@@ -13,7 +13,7 @@ pub(super) enum MainCluster<'a> {
         configuration: &'a Vec<RaftServer>,
         id: Option<String>,
     },
-    /// So many clusters have equally many servers.
+    /// The number of clusters that have equally many servers.
     Several(usize),
 }
 

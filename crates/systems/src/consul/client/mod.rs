@@ -65,7 +65,7 @@ use std::sync::Arc;
 #[derive(Debug)]
 pub struct Consul {
     connection: Connection,
-    /// By the address that answered.
+    /// The listeners, by the address that answered.
     kept_listeners: Kept<Address, Vec<Listener>>,
     /// The query for the keys goes to every agent. By the RPC addresses of the servers that are alive.
     kept_keyrings: Kept<BTreeSet<String>, Result<HttpResponse, Trouble>>,

@@ -28,7 +28,7 @@ pub(super) fn parse_node_id(body: &[u8]) -> Option<String> {
     serde_json::from_slice::<CatalogNode>(body).ok().map(|entry| entry.node.id).filter(|id| !id.is_empty())
 }
 
-/// `/v1/operator/raft/configuration`.
+/// The response of `/v1/operator/raft/configuration`.
 #[derive(Debug, Deserialize)]
 struct RaftConfigurationAnswer {
     #[serde(rename = "Servers")]
@@ -59,7 +59,7 @@ pub(super) fn parse_raft_configuration(body: &[u8]) -> Result<Vec<RaftServer>, T
     Ok(servers.collect())
 }
 
-/// One of `/v1/agent/members`.
+/// An entry in the response of `/v1/agent/members`.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 struct SerfMember {
@@ -110,7 +110,7 @@ pub(super) fn parse_gossip_servers(
     Ok(read.collect())
 }
 
-/// `/v1/operator/autopilot/configuration`.
+/// The response of `/v1/operator/autopilot/configuration`.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 struct AutopilotAnswer {
@@ -139,7 +139,7 @@ pub(super) fn parse_autopilot(body: &[u8]) -> Result<AutopilotConfig, Trouble> {
     })
 }
 
-/// `/v1/operator/autopilot/health`.
+/// The response of `/v1/operator/autopilot/health`.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 struct HealthAnswer {
@@ -185,7 +185,7 @@ pub(super) fn parse_autopilot_health(body: &[u8], now: Timestamp) -> Result<Auto
     })
 }
 
-/// `/v1/connect/ca/roots`.
+/// The response of `/v1/connect/ca/roots`.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub(super) struct CaRoots {

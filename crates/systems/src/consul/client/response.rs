@@ -11,7 +11,7 @@ pub(super) struct MemberStatus {
     pub(super) address: Address,
     pub(super) origin: EndpointOrigin,
     pub(super) ms: f64,
-    /// `/v1/agent/self`.
+    /// The response of `/v1/agent/self`.
     pub(super) agent: Result<Agent, Trouble>,
     /// Whether Consul answers there, even if it refuses to identify itself.
     pub(super) is_consul: bool,

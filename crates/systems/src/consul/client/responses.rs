@@ -10,13 +10,13 @@ use std::rc::Rc;
 #[derive(Default)]
 pub(super) struct Responses {
     pub(super) statuses: Vec<Rc<MemberStatus>>,
-    /// By URL of the address.
+    /// The details of each address, by its URL.
     pub(super) details: BTreeMap<String, MemberDetails>,
-    /// By RPC address in raft's configuration.
+    /// The RPC ports, by their address in Raft's configuration.
     pub(super) rpc_ports: BTreeMap<String, RpcPort>,
     /// Client sockets, by URL of the address that answered.
     pub(super) listeners: BTreeMap<String, Vec<Listener>>,
-    /// By URL of the address.
+    /// The local facts of each address, by its URL.
     pub(super) local: BTreeMap<String, LocalFacts>,
 }
 

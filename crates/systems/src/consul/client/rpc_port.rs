@@ -114,7 +114,7 @@ pub(super) async fn probe_rpc_port(dialer: &Dialer, address: Address, deadline: 
     }
 }
 
-/// For a port that could not be reached from here.
+/// Derives the listener from the settings, for a port that could not be reached from here.
 pub(super) fn listener_from_settings(port: &RpcPort, settings: &ConsulSettings) -> Listener {
     let Some(incoming) = settings.verify_incoming else { return port.listener.clone() };
     let chain = match (incoming, settings.verify_outgoing) {

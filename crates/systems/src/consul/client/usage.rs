@@ -213,7 +213,7 @@ fn add_request(sample: &Sample<'_>, reading: &mut Reading) {
     }
 }
 
-/// Only switches, numbers and durations: any other text can be a secret.
+/// Keeps only switches, numbers and durations, because any other text can be a secret.
 fn flatten_settings(name: &str, value: &Value, into: &mut BTreeMap<String, String>) {
     match value {
         _ if into.len() >= MAX_SETTINGS => {}

@@ -120,7 +120,7 @@ impl Container {
         self.0["RestartCount"].as_u64()
     }
 
-    /// As the option `--restart`.
+    /// The restart policy, as a value of the option `--restart`.
     pub(super) fn read_restart_policy(&self) -> String {
         let policy = &self.0["HostConfig"]["RestartPolicy"];
         match (read_text(&policy["Name"]), policy["MaximumRetryCount"].as_u64()) {
@@ -206,7 +206,7 @@ impl Container {
         hosts
     }
 
-    /// Without files.
+    /// The returned spec has no files.
     pub(super) fn to_spec(&self) -> ContainerSpec {
         let config = &self.0["Config"];
         let argv = self.0["Path"]

@@ -32,9 +32,9 @@ const MAY_BE_JOINED_BY_HAND: &str = "its settings name no other server, so it co
 #[derive(Debug)]
 pub struct DockerSearch<'a> {
     pub program: &'static str,
-    /// Of the engine, if the user names one.
+    /// The URL of the engine, if the user names one.
     pub engine_url: Option<&'a str>,
-    /// For a URL `ssh://…`.
+    /// Whether to use sudo. It applies to an `ssh://…` URL.
     pub sudo: bool,
     /// A compose project or a container; `None` for all.
     pub name: Option<&'a str>,

@@ -34,7 +34,7 @@ echo "$(id -u) $(uname -n)"
 pub(super) struct Engine {
     pub(super) program: &'static str,
     ssh: Option<Arc<SshHost>>,
-    /// Only over ssh.
+    /// Whether to use sudo. It applies only over ssh.
     sudo: bool,
     tunnels: Mutex<BTreeMap<Address, Arc<dyn Route>>>,
 }
@@ -99,7 +99,7 @@ impl Engine {
         ran.await?.map_err(ErrorChain::from)
     }
 
-    /// For a command that the caller talks to.
+    /// Builds a command that the caller exchanges data with.
     pub(super) fn open_command(&self, words: &[String], deadline: Deadline) -> tokio::process::Command {
         let words: Vec<&std::ffi::OsStr> = words.iter().map(AsRef::as_ref).collect();
         if let Some(ssh) = &self.ssh {
@@ -141,7 +141,7 @@ impl Engine {
         Ok(Listing { engine_url, is_root: user == "0", machine: machine.to_owned(), containers })
     }
 
-    /// From the machine on which the command runs.
+    /// Connects from the machine on which the engine's command runs.
     pub(super) async fn connect(&self, host: &str, port: u16) -> Result<Box<dyn FarEnd>, Trouble> {
         let Some(ssh) = &self.ssh else { return connect_directly(host, port).await };
         let address = Address { tls: false, host: host.to_owned(), port };

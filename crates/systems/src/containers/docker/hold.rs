@@ -37,12 +37,12 @@ head -c "$bytes" | "$engine" --log-level=error cp - "$id:/" >&2 || { "$engine" r
 "$engine" rm --force "$id" >/dev/null 2>&1
 "#;
 
-/// By the name of the container.
+/// The earlier state of each container, by its name.
 type Before = BTreeMap<String, ContainerBefore>;
 
 #[derive(Serialize, Deserialize)]
 struct ContainerBefore {
-    /// As the option `--restart`.
+    /// The restart policy, as a value of the option `--restart`.
     restart: String,
     runs: bool,
 }
@@ -57,7 +57,7 @@ fn pack_helper(program: &[u8]) -> std::io::Result<Vec<u8>> {
 }
 
 impl DockerCluster {
-    /// Returns its output.
+    /// Runs the engine's program with these arguments, and returns its output.
     async fn order(&self, arguments: &[&str], deadline: Deadline) -> Result<String, ErrorChain> {
         let output = self.engine.run(&[&[self.engine.program], arguments].concat(), None, deadline).await?;
         let text = |bytes| String::from_utf8_lossy(bytes).trim().to_owned();

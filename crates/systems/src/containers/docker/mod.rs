@@ -34,7 +34,7 @@ use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-/// For so long, the containers are not read again.
+/// The containers are not read again within this time.
 const FRESH_FOR: Duration = Duration::from_secs(2);
 
 const LIST_TIMEOUT: Duration = Duration::from_secs(5);

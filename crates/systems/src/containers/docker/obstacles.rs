@@ -6,7 +6,7 @@ use crate::advice::Advice;
 use crate::host::volumes::{HoldObstacle, ObstacleKind};
 use crate::quote::command_line;
 
-/// By the label that each gives its containers.
+/// Each scheduler is recognised by the label that it gives its containers.
 const SCHEDULERS: [(&str, &str); 3] = [
     ("com.docker.swarm.service.id", "a swarm"),
     ("com.hashicorp.nomad.alloc_id", "Nomad"),

@@ -18,7 +18,7 @@ const HEAD_START_OVER_SSH: Duration = Duration::from_secs(3);
 pub(super) enum PortAccess {
     /// Or the published port, if the address does not answer: Docker Desktop has the usual socket under WSL and on macOS.
     OwnAddress,
-    /// On this host.
+    /// The port is published on this host.
     Published(String),
 }
 

@@ -5,7 +5,7 @@ use super::engine::Engine;
 use crate::deadline::Deadline;
 use crate::error::{ErrorChain, bail};
 
-/// Those of the system and of the user. A machine without systemd has none.
+/// Shows the units of the system and of the user. A machine without systemd has no units.
 const SHOW_UNITS: &str = r"
 for manager in --system --user; do
     systemctl $manager show --all --property=Id,Type,RemainAfterExit,ActiveState,UnitFileState,WorkingDirectory,ExecStart '*.service' 2>/dev/null ||
@@ -17,7 +17,7 @@ done
 #[derive(Debug)]
 pub(super) struct EngineUnit {
     pub(super) name: String,
-    /// Of its `ExecStart`.
+    /// The words of the unit's `ExecStart`.
     words: Vec<String>,
     dir: String,
 }

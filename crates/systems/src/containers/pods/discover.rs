@@ -259,7 +259,7 @@ impl PodSearch<'_> {
         deadline: Deadline,
     ) -> Option<Auth> {
         let release = match backend {
-            // Its Helm chart keeps a management token in a Secret.
+            // Consul's Helm chart keeps a management token in a Secret.
             BackendKind::Consul => set.name().strip_suffix("-server").filter(|_| self.needs_token)?,
             BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Vault => return None,
         };

@@ -22,15 +22,15 @@ use std::path::{Path, PathBuf};
 #[derive(Clone, Default)]
 pub struct ContainerSpec {
     pub image: String,
-    /// Without a program, that of the image runs.
+    /// If the command names no program, the image's program runs.
     pub command: LaunchCommand,
     /// Declared ones, with their names.
     pub ports: Vec<(String, u16)>,
     pub hostname: String,
-    /// Its names, the one to use first.
+    /// The host names of the container, the preferred one first.
     pub hosts: Vec<String>,
     pub mount_points: Vec<PathBuf>,
-    /// Those that are known, by their path in the container.
+    /// The files that are known, by their path in the container.
     pub files: MemoryFiles,
 }
 
@@ -54,7 +54,7 @@ impl ContainerSpec {
 
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct ContainedServer {
-    /// Its member's name; that of the container if its settings do not tell.
+    /// The member's name, or the container's name if the settings do not give one.
     pub name: String,
     pub endpoint: String,
     pub metrics: Option<String>,
@@ -75,7 +75,7 @@ pub struct ContainedServer {
 pub struct ServerReader<'a> {
     backend: BackendKind,
     pub(crate) spec: &'a ContainerSpec,
-    /// That of the server, as far as it shows.
+    /// The server's command, as far as it is visible.
     pub(crate) command: LaunchCommand,
     missed: RefCell<BTreeSet<PathBuf>>,
 }
@@ -177,7 +177,7 @@ pub(crate) fn listens_on_loopback(address: &Address) -> bool {
     address.is_unspecified() || address.is_loopback()
 }
 
-/// Those of a script too, without the entry script of an image before them.
+/// Includes the commands of a shell script, and omits the image's entry script before them.
 fn list_commands(command: &LaunchCommand) -> Vec<LaunchCommand> {
     let is_shell = matches!(command.program(), "sh" | "bash" | "dash");
     let split_lines = |word: &String| match is_shell {

@@ -27,7 +27,7 @@ pub struct WatchedMember(Client);
 pub struct WatchedChange {
     pub revision: i64,
     pub is_deletion: bool,
-    /// As in the database.
+    /// The row as the database stores it.
     pub row: Vec<u8>,
     /// Where the value is in that row.
     pub value: std::ops::Range<usize>,
@@ -35,7 +35,7 @@ pub struct WatchedChange {
 }
 
 pub enum WatchMessage {
-    /// Whole revisions.
+    /// The changes of whole revisions.
     Changes(Vec<WatchedChange>),
     /// The watch has ended: the server has compacted up to this revision.
     Compacted(i64),

@@ -458,7 +458,7 @@ fn find_peer_urls<'l>(client: &Address, mut lists: impl Iterator<Item = &'l List
     }
 }
 
-/// 2380 after 2379.
+/// Presumes that the peer port follows the client port, as 2380 follows 2379.
 pub(super) fn presume_peer_address(client: &Address) -> Option<Address> {
     Some(Address { port: client.port.checked_add(1)?, ..client.clone() })
 }

@@ -17,7 +17,7 @@ pub enum EtcdError {
     RequestTooLarge,
     /// gRPC refuses what is much larger before etcd sees it.
     MessageTooLarge,
-    /// Our own limit.
+    /// The response exceeds quorate's own limit.
     AnswerTooLarge,
 }
 

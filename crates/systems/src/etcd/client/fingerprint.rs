@@ -16,7 +16,7 @@ const CLUSTER_VERSION: &str = "etcd_cluster_version{";
 /// Hashes, in hex.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Fingerprint {
-    /// Of the members, and of the versions of the cluster and its storage.
+    /// The hash of the members, the cluster version and the storage version.
     pub members: String,
     pub auth: String,
     /// Why a changed password or permission does not show: only the names of users and roles could be read.

@@ -19,7 +19,7 @@ pub(super) struct KeptState {
     clients: KeptClients,
     /// A login is a proposal, and costs the server a hash of the password.
     logged_in: KeptClients,
-    /// By the id of the member and the probed addresses.
+    /// The listeners, by member id and probed addresses.
     pub(super) listeners: Kept<(String, Vec<Address>), MemberListeners>,
     /// Peer ports that refuse our certificate, and log each attempt. By URL.
     pub(super) refusals: Kept<String, PeerResponse>,

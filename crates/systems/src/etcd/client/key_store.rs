@@ -13,7 +13,7 @@ use etcd_client::{Compare, CompareOp, GetOptions, KvClient, Txn, TxnOp, TxnOpRes
 
 /// The default of `--max-txn-ops`.
 const MAX_OPERATIONS: usize = 128;
-/// So many values of 2 MiB.
+/// Room for `MAX_OPERATIONS` values of 2 MiB.
 const MAX_ANSWER_BYTES: usize = MAX_OPERATIONS << 21;
 /// The server loads their values, although it does not send them.
 const LISTED_KEYS: i64 = 512;

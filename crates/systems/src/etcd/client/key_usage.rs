@@ -15,7 +15,7 @@ use std::time::Duration;
 /// A watch makes the member send every write once more.
 const WATCHED_BYTES: u64 = 64 << 20;
 const MAX_MESSAGE_BYTES: usize = 64 << 20;
-/// Without `--deep`.
+/// The most keys of a store that is read without `--deep`.
 const SMALL_STORE_KEYS: f64 = 20_000.0;
 const SMALL_STORE_BYTES: u64 = 16 << 20;
 const PAGE_BYTES: u64 = 4 << 20;

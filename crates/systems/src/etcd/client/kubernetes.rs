@@ -52,7 +52,7 @@ impl SharedStore {
         SharedStore { state: Mutex::default(), prefixes }
     }
 
-    /// With a result, no member is asked.
+    /// If there is an earlier result, no member is asked.
     pub(super) fn with_earlier_result(self, earlier: Option<KubernetesStore>) -> SharedStore {
         SharedStore { state: Mutex::new(earlier.map_or(StoreState::Nothing, StoreState::Store)), ..self }
     }
@@ -245,7 +245,7 @@ impl StoreReader {
     }
 }
 
-/// As many objects as make about [`PAGE_BYTES`], judged by the last page.
+/// The number of objects that fill about [`PAGE_BYTES`], judged by the last page.
 fn next_page_limit(limit: i64, page_bytes: u64) -> i64 {
     let fitting = limit as u64 * PAGE_BYTES / page_bytes.max(1);
     i64::try_from(fitting).unwrap_or(MAX_PAGE_OBJECTS).clamp(1, MAX_PAGE_OBJECTS)

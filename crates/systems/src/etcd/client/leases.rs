@@ -14,7 +14,7 @@ const LEASES_AT_A_TIME: usize = 32;
 #[derive(Debug)]
 pub struct LockKey {
     pub lease: i64,
-    /// With the id of the lease.
+    /// The key, which includes the id of the lease.
     pub key: Vec<u8>,
 }
 

@@ -19,7 +19,7 @@ const NO_ANSWER: &str = "the member did not answer";
 pub(super) struct MemberMerger<'a> {
     pub(super) etcd: &'a Etcd,
     pub(super) statuses: &'a [Arc<MemberStatus>],
-    /// By URL of the address.
+    /// The details of each address, by its URL.
     pub(super) details: &'a BTreeMap<String, MemberDetails>,
     pub(super) peers: &'a PeerResponses,
     pub(super) shared: &'a SharedAddresses,

@@ -151,7 +151,7 @@ fn choose_membership(
         lists =
             peers.member_lists().filter(|(id, _)| Some(id.as_str()) == main).map(|(_, list)| list).collect();
     }
-    // Of equal ones, the first: given addresses come first.
+    // In a tie, the first list wins, because given addresses come first.
     let most_common =
         lists.iter().rev().max_by_key(|list| lists.iter().filter(|other| other == list).count());
     if let Some(list) = most_common {

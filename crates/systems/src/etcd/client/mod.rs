@@ -98,7 +98,7 @@ fn parse_address(text: &str) -> Result<Address, ErrorChain> {
     Address::parse(text, false, 2379)
 }
 
-/// For tests that do not connect.
+/// Opens a cluster for tests that do not connect.
 #[cfg(test)]
 fn open_sample() -> Etcd {
     let target = Target::new("t".into(), BackendKind::Etcd, vec!["http://10.0.0.1:2379".into()]);

@@ -130,7 +130,7 @@ pub(super) fn parse_probing_time(body: &[u8]) -> Result<Timestamp, Trouble> {
         .map_err(|_| Trouble::new(TroubleKind::WrongService, "/raft/probing is not etcd's"))
 }
 
-/// `/version`.
+/// The response of `/version`.
 #[derive(Deserialize)]
 struct VersionAnswer {
     etcdserver: String,

@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 /// The response of one peer URL.
 #[derive(Clone)]
 pub(super) struct PeerResponse {
-    /// As the member list has it, or as it is presumed.
+    /// The peer URL from the member list, or the presumed one.
     pub(super) url: String,
     answer: Result<PeerMembers, Trouble>,
     clock: Observed<ClockOffset>,
@@ -112,7 +112,7 @@ impl PeerResponse {
     }
 }
 
-/// By peer URL as listed.
+/// The responses, by peer URL as the member list has it.
 #[derive(Default)]
 pub(super) struct PeerResponses(BTreeMap<String, PeerResponse>);
 

@@ -205,7 +205,7 @@ async fn fetch_status_and_members(client: &Client, deadline: Deadline) -> Status
     futures_util::future::join(fetch_status(client, deadline), members).await
 }
 
-/// Needs no quorum.
+/// The status request needs no quorum.
 pub(super) async fn fetch_status(client: &Client, deadline: Deadline) -> Result<EtcdStatus, Trouble> {
     let status = retry_if_refused(deadline, is_stream_refused, || async {
         await_response(deadline, client.maintenance_client().status()).await

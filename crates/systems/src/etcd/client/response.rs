@@ -29,7 +29,7 @@ pub(super) struct MemberStatus {
 }
 
 impl MemberStatus {
-    /// For further queries. The error says why there is none.
+    /// The client for further queries. The error says why there is no client.
     pub(super) fn require_client(&self) -> Result<&Arc<Client>, &'static str> {
         match (&self.answer, &self.client) {
             (Ok(_), Some(client)) => Ok(client),

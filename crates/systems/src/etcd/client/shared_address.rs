@@ -14,7 +14,7 @@ use std::sync::Arc;
 #[derive(Default)]
 pub(super) struct SharedAddresses(BTreeMap<Address, BTreeSet<String>>);
 
-/// By URL of the address.
+/// The details of each address, by its URL.
 type Details = BTreeMap<String, MemberDetails>;
 
 impl SharedAddresses {

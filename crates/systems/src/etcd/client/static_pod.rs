@@ -192,7 +192,7 @@ impl From<StatusAnswer> for EtcdStatus {
 #[derive(Deserialize)]
 struct HealthAnswer {
     health: bool,
-    /// Such as `8.2ms`.
+    /// A duration such as `8.2ms`.
     took: String,
     #[serde(default)]
     error: String,

@@ -17,7 +17,7 @@ const CALLS_ENDED: &str = "grpc_server_handled_total";
 const TRANSFERS: [&str; 2] =
     ["etcd_network_snapshot_send_inflights_total", "etcd_network_snapshot_receive_inflights_total"];
 
-/// From the metrics, which a member also serves while its database is locked.
+/// A member's activity according to its metrics, which it also serves while its database is locked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Activity {
     pub is_defragmenting: bool,

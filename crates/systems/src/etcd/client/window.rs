@@ -41,7 +41,7 @@ pub(super) struct EarlierMetrics<'a> {
 }
 
 impl<'a> EarlierMetrics<'a> {
-    /// Those of this run, else those of the last run; `None` if the process has restarted since.
+    /// The earlier metrics of this run, or else of the last run; `None` if the process has restarted since.
     pub(super) fn choose(
         now: &EtcdMetrics,
         first: Option<&'a EtcdMetrics>,

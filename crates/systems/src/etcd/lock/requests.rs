@@ -7,7 +7,7 @@ use crate::lock::repeat::{REPEAT_PAUSE, repeat};
 use crate::transport::Deadline;
 use etcd_client::Client;
 
-/// In the errors of etcd during an election, and under load.
+/// Phrases in the errors that etcd returns during an election, and under load.
 const PASSING_ERRORS: [&str; 3] = ["leader", "timed out", "too many requests"];
 
 impl EtcdLocks {

@@ -56,7 +56,7 @@ pub(super) fn serve_proxy(server_pid: &OsStr) -> io::Result<()> {
     Ok(())
 }
 
-/// Runs inside.
+/// Runs inside the sandbox.
 pub(super) fn forward_to_proxy(server_pid: &OsStr) -> io::Result<()> {
     bind_to_server(server_pid)?;
     for client in TcpListener::from(io::stdin().as_fd().try_clone_to_owned()?).incoming().flatten() {

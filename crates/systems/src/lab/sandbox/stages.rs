@@ -103,7 +103,7 @@ fn prepare_helper(stage: &str) -> io::Result<Command> {
     Ok(helper)
 }
 
-/// In the last stage, because a change of the user clears the signal.
+/// Belongs in the last stage, because a change of the user clears the parent-death signal.
 #[expect(clippy::disallowed_methods, reason = "a stage has no Context")]
 fn bind_to_owner() -> io::Result<()> {
     let Ok(owner) = std::env::var(OWNER_VARIABLE) else { return Ok(()) };
@@ -116,7 +116,7 @@ fn bind_to_owner() -> io::Result<()> {
     }
 }
 
-/// Those of the network and of the mounts.
+/// The network namespace and the mount namespace of this process.
 fn read_namespaces() -> io::Result<[OsString; 2]> {
     Ok([std::fs::read_link("/proc/self/ns/net")?.into(), std::fs::read_link("/proc/self/ns/mnt")?.into()])
 }

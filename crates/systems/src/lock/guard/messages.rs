@@ -15,12 +15,12 @@ pub(super) fn decode_command(bytes: &[u8]) -> Vec<OsString> {
     bytes.split(|byte| *byte == 0).map(|word| OsStr::from_bytes(word).to_owned()).collect()
 }
 
-/// From quorate.
+/// A message from quorate to the guard.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Order {
     /// The lock was renewed.
     StopBy(BootTime),
-    /// For the command.
+    /// A signal for the command.
     Signal(i32),
     /// The lock is lost.
     End,

@@ -24,7 +24,7 @@ pub enum GuardReport {
     Started,
     /// The command and all that it started have ended.
     Ended {
-        /// As in a shell.
+        /// The exit code, as a shell reports it.
         code: u8,
         /// Whether the guard ended it.
         by_guard: bool,
@@ -34,7 +34,7 @@ pub enum GuardReport {
     /// Processes that run on although they were killed.
     Unkillable(String),
     NotStarted(String),
-    /// Not started: it was time to end the command already.
+    /// The command was not started, because it was already time to end it.
     TooLate,
 }
 

@@ -236,7 +236,7 @@ impl Guard {
     }
 }
 
-/// As in a shell.
+/// The exit code as a shell reports it: 128 plus the number of a fatal signal.
 fn exit_code(status: WaitStatus) -> u8 {
     let code = status.exit_status().or_else(|| status.terminating_signal().map(|signal| 128 + signal));
     code.and_then(|code| u8::try_from(code).ok()).unwrap_or(125)

@@ -56,7 +56,7 @@ async fn no_command_is_started_under_a_lease_that_another_client_has() {
     let request = request();
     let entry = KubernetesEntry::new(&locks, &request);
     entry.store_held_lease(parse_object(lease("us", "7")).expect("a Lease")).expect("a version");
-    // So old that it is renewed before a command.
+    // The lease is so old that it is renewed before a command starts.
     let renewal = Renewal { sent: boot_time().before(TTL / 2), ttl: TTL };
     let mut held = HeldLock::new(Box::new(entry), 7, 0, renewal);
     let renewed = held.renew_before_start(Duration::ZERO).await;

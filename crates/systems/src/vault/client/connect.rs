@@ -43,7 +43,7 @@ impl Vault {
         self.connection.credentials.tls_for(address).find_verified_name(&address.host).filter(|_| address.tls)
     }
 
-    /// With connections of its own.
+    /// The returned API has connections of its own.
     pub(super) fn open_api(&self, endpoint: &str) -> Result<ServerApi, Trouble> {
         let address = parse_address(endpoint).map_err(|why| Trouble::new(TroubleKind::NoAddress, why))?;
         Ok(self.build_api(HttpClient::with_credentials(&self.connection.credentials)?, address))
@@ -70,7 +70,7 @@ impl ServerApi {
         self.tokens.get(attempt).map(|token| (TOKEN_HEADER, token.expose()))
     }
 
-    /// For a page that needs no token. No status is an error.
+    /// Requests a page that needs no token. No HTTP status counts as an error.
     pub(crate) async fn get_open(&self, path: &str, deadline: Deadline) -> Result<HttpResponse, Trouble> {
         self.http.get(&self.format_url(path), deadline).await
     }

@@ -126,7 +126,7 @@ fn list_further(vault: &Vault, answers: &[Answer], last: Option<&LastRun>) -> Ve
     further
 }
 
-/// Of the members whose API is not known or refuses: it may listen elsewhere.
+/// Probes the members whose API address is unknown or refuses connections, because the API may listen elsewhere.
 async fn probe_cluster_ports(
     vault: &Vault,
     members: &ListedMembers,

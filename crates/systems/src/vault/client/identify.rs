@@ -9,7 +9,7 @@ use crate::facts::{EndpointOrigin, ListedMember, MembershipSource, Observed, Vau
 use crate::transport::address::Address;
 
 impl Answer {
-    /// Its cluster address, if it is the active server.
+    /// The server's cluster address, if it is the active server.
     pub(super) fn find_own_address(&self) -> Option<&String> {
         let server = self.server.as_ref().ok().filter(|server| server.state == VaultState::Active)?;
         Some(&server.leader.as_ref()?.cluster_address)
@@ -73,7 +73,7 @@ fn list_given(answers: &[Answer]) -> ListedMembers {
     members
 }
 
-/// Those that the user has named. A member that the config file declares gets its name from there.
+/// Adds the addresses that the user has named. A member that the config file declares gets its name from there.
 pub(super) fn add_named_addresses(vault: &Vault, members: &mut ListedMembers) {
     let declared = vault.connection.target.members.iter();
     let mut named: Vec<(Option<&String>, Address)> = declared
@@ -194,7 +194,7 @@ pub(super) fn find_answer<'a>(
     let expected: Vec<&Answer> =
         expected.filter(|answer| member.peer_urls.is_empty() || is_own(answer) != Some(false)).collect();
     let active = expected.iter().copied().chain(answers).filter(|answer| is_own(answer) == Some(true));
-    // Of two ways to the active server, one may get no token.
+    // If two addresses lead to the active server, one of them may get no token.
     let active = active.min_by_key(|answer| answer.details.configuration.known().is_none());
     active.or_else(|| expected.into_iter().min_by_key(|answer| answer.server.is_err()))
 }

@@ -56,7 +56,7 @@ pub(super) struct Details {
     pub(super) is_connected: bool,
     /// Whether its log is behind that of the active server, and does not grow.
     pub(super) is_stalled: bool,
-    /// Only one server is asked for it.
+    /// Only one server is asked for the cluster view.
     pub(super) cluster: Option<ClusterView>,
     pub(super) denied: BTreeMap<String, Reason>,
 }
@@ -64,7 +64,7 @@ pub(super) struct Details {
 /// What the active server knows of the others.
 #[derive(Debug, Default)]
 pub(super) struct ClusterView {
-    /// By cluster address. It lacks servers that are sealed or down.
+    /// The API addresses, by cluster address. Servers that are sealed or down are missing.
     pub(super) api_addresses: BTreeMap<String, String>,
     pub(super) health: Observed<AutopilotHealth>,
     pub(super) autopilot: Observed<AutopilotConfig>,
@@ -358,7 +358,7 @@ pub(super) async fn fetch_metrics(api: &ServerApi, deadline: Deadline) -> Result
 }
 
 pub(super) struct RaftConfiguration {
-    /// By node id, which is also the name.
+    /// The members, by node id, which is also the name.
     pub(super) members: ListedMembers,
     /// Vault marks it by its node id, whatever its address (physical/raft/raft.go, GetConfiguration).
     active_id: Option<String>,

@@ -31,7 +31,7 @@ pub(super) struct AdminAddress {
 }
 
 impl AdminAddress {
-    /// In words that are the same for every server.
+    /// The reason has the same words for every server.
     fn explain_missing(&self, error: &ErrorChain) -> Reason {
         if self.declared {
             let words = format!("the AdminServer at {} does not answer ({error})", self.url);
@@ -58,9 +58,9 @@ pub(super) struct AdminResponse {
     pub(super) initial: Observed<Settings>,
     /// Whether the config file declares the page, or this server answered there: then a missing answer is a fault.
     pub(super) expected: bool,
-    /// `voting_view`.
+    /// The result of the command `voting_view`.
     pub(super) config: Observed<ZookeeperConfig>,
-    /// `last_snapshot`.
+    /// The result of the command `last_snapshot`.
     pub(super) snapshot: Observed<ZookeeperSnapshot>,
     /// `monitor`, or the Prometheus page.
     pub(super) numbers: Observed<BTreeMap<String, f64>>,

@@ -51,7 +51,7 @@ impl<'a> Assignment<'a> {
         let mut certain: BTreeMap<String, usize> = BTreeMap::new();
         for (index, identity) in identities.iter().enumerate() {
             let Identity::Listed(id) = identity else { continue };
-            // Of two addresses of one server, the one that answers, else the declared one.
+            // If a server has two addresses, prefer the one that answers, and then the declared one.
             let known = certain.get(id).map(|known| &responses[*known]);
             let rank = |response: &ServerResponse| {
                 (response.state.is_ok(), response.state.is_err() && is_declared(zookeeper, response))
@@ -102,7 +102,7 @@ impl<'a> Assignment<'a> {
         }
     }
 
-    /// Voters and observers.
+    /// Returns the open voters and the open observers.
     fn find_open_servers(&self) -> [OpenServers<'a>; 2] {
         let mut open = [OpenServers::default(), OpenServers::default()];
         for (id, server) in self.list.servers.iter().filter(|(id, _)| self.is_open(id)) {

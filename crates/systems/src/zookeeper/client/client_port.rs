@@ -17,7 +17,7 @@ use tokio::sync::{Mutex as TurnLock, OwnedMutexGuard};
 #[derive(Debug)]
 pub(super) struct ClientPorts {
     dialer: Dialer,
-    /// By `HOST:PORT`: two of them may be the same port.
+    /// The socket addresses of each `HOST:PORT`. Two names may resolve to the same port.
     resolved: Mutex<BTreeMap<String, BTreeSet<SocketAddr>>>,
     turns: Mutex<BTreeMap<SocketAddr, Arc<TurnLock<()>>>>,
 }
@@ -34,7 +34,7 @@ impl ClientPorts {
     /// Waits until no other connection of ours to this port is open, or until the deadline.
     pub(super) async fn take_turn(&self, address: &Address, deadline: Deadline) -> PortPermit {
         let mut held = Vec::new();
-        // In order: who waits for a port holds none that comes after it.
+        // Ports are taken in order: a task that waits for a port holds no later port.
         for socket in self.resolve(address, deadline).await {
             let lock = lock(&self.turns).entry(socket).or_default().clone();
             held.extend(deadline.run(lock.lock_owned()).await);
@@ -60,7 +60,7 @@ fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Asks once.
+/// Sends the word once, without a retry.
 pub(super) async fn try_word(
     zookeeper: &Zookeeper,
     address: &Address,

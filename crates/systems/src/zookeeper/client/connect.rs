@@ -20,7 +20,7 @@ pub(super) struct SessionResponse {
     pub(super) id: Option<u64>,
     /// Whether the session was opened, and how long that took.
     pub(super) read: Observed<QuorumRead>,
-    /// `/zookeeper/config`.
+    /// The content of `/zookeeper/config`.
     pub(super) config: Observed<ZookeeperConfig>,
     /// Whether the root's ACL gives every client all permissions.
     pub(super) root_open: Observed<bool>,
@@ -144,7 +144,7 @@ impl Session {
         }
     }
 
-    /// With the target's user and password, if this address may receive them.
+    /// Logs in with the target's user and password, if this address may receive them.
     pub(super) async fn open_logged_in(
         zookeeper: &Zookeeper,
         address: &Address,

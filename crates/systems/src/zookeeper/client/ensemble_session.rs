@@ -11,7 +11,7 @@ use zookeeper_client::Client;
 /// Part of the session's timeout after which a silent server is left for the next.
 const SILENCE_PARTS: u32 = 5;
 
-/// With one of the target's endpoints at a time.
+/// A session with one of the target's endpoints at a time.
 pub(crate) struct EnsembleSession {
     pub client: Client,
     relays: Vec<Relay>,

@@ -22,7 +22,7 @@ const SESSION_TIMEOUT: Duration = Duration::from_secs(30);
 const MAX_REQUEST_BYTES: usize = 0xf_ffff;
 /// The names of so many children fit into one answer.
 const MOST_LISTED_CHILDREN: i32 = 2048;
-/// In the order of their bits.
+/// The permissions, in the order of their bits.
 const RIGHTS: [Permission; 5] =
     [Permission::READ, Permission::WRITE, Permission::CREATE, Permission::DELETE, Permission::ADMIN];
 
@@ -80,7 +80,7 @@ fn count_children_deleted(path: &str, stat: &Stat) -> Option<usize> {
     usize::try_from(count_children_made(stat) + built_in - i64::from(stat.num_children)).ok()
 }
 
-/// From the root down to the node itself.
+/// The paths from the root down to the node itself.
 fn list_ancestors(path: &str) -> Vec<&str> {
     let parents = path.match_indices('/').map(|(at, _)| &path[..at.max(1)]);
     parents.chain([path]).collect()
@@ -148,7 +148,7 @@ impl ZookeeperKeyStore {
         Ok(LiveKey::Present(describe_node(content, &stat)))
     }
 
-    /// Without the nodes that this login may not see.
+    /// Omits the nodes that this login may not see.
     async fn read_stats<'p>(
         &self,
         paths: impl Iterator<Item = &'p str>,

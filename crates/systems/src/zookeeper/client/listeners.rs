@@ -60,7 +60,7 @@ async fn probe_secure_port(
     let probe = || probe_client_tls(zookeeper, &address, deadline);
     let listener =
         zookeeper.connection.reuse(&zookeeper.kept_listeners, address.clone(), is_settled, probe).await;
-    // Its clients need not use the host name of the plain port.
+    // Clients of the secure port need not use the host name of the plain port.
     let listener = Listener { name_mismatch: Observed::Known(None), ..listener };
     listener.chain.known().is_some_and(|chain| !chain.is_empty()).then_some(listener)
 }

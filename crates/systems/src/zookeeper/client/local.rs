@@ -153,10 +153,10 @@ fn parse_listening_users(table: &[u8], port: u16) -> Vec<u32> {
 
 struct ServerProcess {
     pid: u32,
-    /// `-D` options.
+    /// The `-D` options of the JVM.
     options: BTreeMap<String, String>,
     max_heap_bytes: Option<u64>,
-    /// Its `zoo.cfg`.
+    /// The path of the server's `zoo.cfg`.
     path: PathBuf,
     text: String,
 }

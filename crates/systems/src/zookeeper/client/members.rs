@@ -35,7 +35,7 @@ fn find_most_common_list(
         let same = || lists.iter().filter(|(_, other)| other.servers == list.servers);
         (same().count(), same().any(|(leads, _)| *leads), list.version)
     };
-    // Of equal ones, the first: given addresses come first.
+    // In a tie, the first list wins, because given addresses come first.
     let best = lists.iter().rev().max_by_key(|(_, list)| rank(list));
     best.map(|(_, list)| (*list).clone())
 }
@@ -91,7 +91,7 @@ fn find_listed_members(
         return Members { source, ..standalone_member(zookeeper, responses, 0) };
     }
     let in_files = in_files.or_else(|| on_machine.filter(|list| !list.servers.is_empty()).cloned());
-    // Of the same servers, the last run also knows the client addresses.
+    // If the last run has the same servers, it also knows their client addresses.
     if let Some(last) = last
         && let Some(source) = last.membership_source()
         && in_files.as_ref().is_none_or(|list| list.servers.keys().eq(last.members.keys()))

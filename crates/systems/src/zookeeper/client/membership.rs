@@ -407,7 +407,7 @@ fn to_listed_members(config: &ZookeeperConfig) -> ListedMembers {
     listed.collect()
 }
 
-/// `4` or `server.4`.
+/// Accepts `4` or `server.4`.
 fn parse_server_number(name: &str) -> Option<u64> {
     name.strip_prefix("server.").unwrap_or(name).parse().ok()
 }
@@ -418,7 +418,7 @@ fn find_line<'a>(lines: &'a ServerLines, id: &str) -> Result<&'a ServerLine, Mem
         .ok_or_else(|| MemberChangeError::Refused(format!("server.{id} is not in the configuration")))
 }
 
-/// From the addresses `HOST:QUORUM,HOST:ELECTION[,HOST:CLIENT]`. The last one counts over what `add_listeners` adds.
+/// Builds the line from `HOST:QUORUM,HOST:ELECTION[,HOST:CLIENT]`. The client address overrides what `add_listeners` adds.
 fn build_line(
     member: NewMember<'_>,
     add_listeners: impl FnOnce(ServerLine) -> ServerLine,

@@ -112,7 +112,7 @@ fn has_new_transaction(server: &ServerResponse) -> bool {
 struct MemberMerger<'a> {
     zookeeper: &'a Zookeeper,
     responses: &'a Responses,
-    /// In the order of the responses.
+    /// The members, in the order of the responses.
     natives: &'a [ZookeeperMember],
     leaders: Vec<Leader>,
     /// Whether the ensemble committed a transaction while a session was opened.
@@ -416,7 +416,7 @@ fn to_zookeeper_member(
     }
 }
 
-/// Of each kind the best source: the running server, then its machine.
+/// Takes each kind of setting from the best source: the running server, then its machine.
 fn merge_settings(server: &ServerResponse) -> ZookeeperSettings {
     let admin = &server.admin;
     let local = &server.local;

@@ -103,7 +103,7 @@ impl Zookeeper {
     }
 }
 
-/// For addresses without a scheme: a CA or a client certificate implies TLS.
+/// Decides for addresses without a scheme: a CA or a client certificate implies TLS.
 fn uses_tls(target: &Target) -> bool {
     target.tls.ca.is_some() || target.tls.cert.is_some()
 }

@@ -34,7 +34,7 @@ pub(super) struct PortProbe {
     silent: BTreeSet<String>,
     pub(super) started: bool,
     running: FuturesUnordered<LocalBoxFuture<'static, (String, PortResults)>>,
-    /// By client address, or by member key if that is unknown.
+    /// The results, by client address, or by member key if the address is unknown.
     results: BTreeMap<String, PortResults>,
 }
 

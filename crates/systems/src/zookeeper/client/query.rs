@@ -187,7 +187,7 @@ pub(super) async fn query_again(
     ServerResponse { again, listeners, ..response }
 }
 
-/// For a server that does not serve: it would refuse a session.
+/// The session response for a server that does not serve, and so would refuse a session.
 fn refused_session(state: &Result<ServingState, Trouble>) -> SessionResponse {
     let why = match state {
         Ok(ServingState::Mute) => {
@@ -223,7 +223,7 @@ fn explain_not_listed(name: &str) -> Reason {
     Reason::new(ReasonKind::NotWhitelisted, Reason::about(what, cure))
 }
 
-/// From the first source that answered.
+/// Takes the metrics from the first source that answered.
 fn choose_metrics(
     from_word: Observed<BTreeMap<String, f64>>,
     admin: &AdminResponse,

@@ -25,7 +25,7 @@ const RECONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long a server may take to close a connection that we have closed.
 pub(super) const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Of the time that is left for a session.
+/// The share of a session's remaining time that getting a ticket may take.
 pub(super) const TICKET_TIME_SHARE: f64 = 0.6;
 
 trait ByteStream: AsyncRead + AsyncWrite + Unpin + Send {}

@@ -78,12 +78,12 @@ impl ServerResponse {
         !self.shared_by.is_empty()
     }
 
-    /// Why it is [`ServingState::Mute`].
+    /// Why the server is [`ServingState::Mute`].
     pub(super) fn explain_missing_srvr(&self) -> Reason {
         if self.is_shared() { Reason::shared_endpoint() } else { "srvr is not in its whitelist".into() }
     }
 
-    /// For an address that is not queried.
+    /// The response for an address that is not queried.
     pub(super) fn failed(address: Address, origin: EndpointOrigin, trouble: Trouble) -> ServerResponse {
         ServerResponse::new(address, origin, Err(trouble), 0.0)
     }

@@ -63,7 +63,7 @@ impl ServerLine {
         ServerLine { listeners: other.listeners.clone(), ..self }
     }
 
-    /// Its TLS listener stays.
+    /// Replaces the plain listener, and keeps the TLS listener.
     #[must_use]
     pub fn with_plain_listener(mut self, listener: &str) -> ServerLine {
         self.listeners.splice(..self.listeners.len().min(1), [listener.to_owned()]);

@@ -13,7 +13,7 @@ use zookeeper_client::{Client, Error};
 
 const TOO_SLOW: &str = "the server did not list it in time: pass --deep, or a longer --timeout";
 
-/// So many znodes are read without `--deep`. Children beyond them are only counted.
+/// The number of znodes that are read without `--deep`. Further children are only counted.
 const QUICK_READS: usize = 2000;
 
 /// So many names of 40 bytes fill half of the longest answer that quorate takes.

@@ -24,7 +24,7 @@ const GAUGES: [(Gauge, &str); 8] = [
     (Gauge::OpenFiles, "open_file_descriptor_count"),
     (Gauge::OpenFilesLimit, "max_file_descriptor_count"),
 ];
-/// With the factor to the common unit. Several names add up.
+/// Each counter has a metric name, and a factor to the common unit. Several metrics of one counter add up.
 const COUNTERS: [(Counter, &str, f64); 12] = [
     (Counter::FailedLogins, "auth_failed_count", 1.0),
     (Counter::Commits, "sync_processor_batch_size_sum", 1.0),
@@ -126,7 +126,7 @@ impl Zookeeper {
         parse_heap(|name| text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix('=')))
     }
 
-    /// By session.
+    /// Returns the number of watches of each session.
     async fn count_watches(&self, at: AskedMember<'_>, deadline: Deadline) -> Option<BTreeMap<u64, u64>> {
         let Some(answer) = self.ask_admin(at, "watches", deadline).await else {
             return Some(parse_watches(&self.ask_member(at, "wchc", deadline).await.ok()?));

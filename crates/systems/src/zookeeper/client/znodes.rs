@@ -9,7 +9,6 @@ use crate::transport::address::Address;
 use std::collections::BTreeMap;
 use zookeeper_client::{Acls, Client, CreateMode, CreateOptions, Error, MultiWriteResult, SessionState};
 
-/// So many znodes are read at a time.
 const READS_AT_A_TIME: usize = 100;
 
 /// A client of one server. When it has lost the connection, the next request opens another session: the library waits

@@ -3,7 +3,7 @@
 use super::names::read_sequence;
 use zookeeper_client::{Client, Error};
 
-/// Without a name, so many znodes are searched for locks.
+/// The most znodes that are searched for locks if no name is given.
 pub(super) const MAX_SEARCHED: usize = 20_000;
 
 /// Returns whether all znodes were searched, too.

@@ -91,7 +91,7 @@ impl StatefulSetPods {
         let mut wants_cpu = self.read_pods(deadline).await?.iter().all(|pod| pod.find_node().is_some());
         while let Some((_, program)) = programs.peek() {
             let pod = self.make_own_pod(member, purpose, unbound)?;
-            // So that it is removed even if this is interrupted.
+            // The helper is recorded first, so that its pod is removed even after an interruption.
             self.lock_helpers().insert(member.name.clone(), Helper { node: None, ..describe_pod(&pod) });
             let pod = self.run_pod(&pod, program, wants_cpu, deadline).await?;
             if !has_ended(&pod) {

@@ -31,7 +31,7 @@ impl Kdcs {
         ))
     }
 
-    /// For a server of another realm.
+    /// Adds the KDCs that are needed for a server in another realm.
     pub(super) fn add_realm(&mut self, settings: &Krb5Conf, realm: &str) {
         let Ok(addresses) = settings.kdcs(realm) else { return };
         for kdc in self.0.iter_mut().filter(|kdc| kdc.realm() != realm) {

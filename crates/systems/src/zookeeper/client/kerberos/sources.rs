@@ -20,7 +20,7 @@ pub(super) enum Identity {
     Ticket(Credentials),
 }
 
-/// Of several files, only one must exist.
+/// If there are several files, only one of them must exist.
 pub(super) fn read_settings(files: &[PathBuf]) -> Result<Krb5Conf, KerberosError> {
     match files.first().filter(|_| !files.iter().any(|file| file.exists())) {
         Some(file) => Err(KerberosError::Settings(format!("{} does not exist", file.display()))),

@@ -33,9 +33,9 @@ static LOGINS: Mutex<BTreeMap<KerberosLogin, Arc<tokio::sync::Mutex<KeptTickets>
 #[derive(Default)]
 struct KeptTickets {
     granting: Option<Ticket>,
-    /// Those of the last request that has succeeded, in their order.
+    /// The KDCs of the last successful request, in their order.
     kdcs: Option<Kdcs>,
-    /// By the host of the server.
+    /// The tickets, by the host of the server.
     tickets: BTreeMap<String, Ticket>,
     refusal: Option<(Deadline, KerberosError)>,
 }

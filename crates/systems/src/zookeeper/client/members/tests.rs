@@ -10,7 +10,7 @@ use crate::zookeeper::client::response::ServingState;
 /// `server.N` on one host, with the client ports unknown.
 const ONE_HOST: &str = "server.1=127.0.0.1:2881:3881:participant\nserver.2=127.0.0.1:2882:3882:participant\n\
                         server.3=127.0.0.1:2883:3883:participant";
-/// As the container image writes it.
+/// A member list as the container image writes it.
 const CONTAINERS: &str = "server.1=zoo1:2888:3888:participant;0.0.0.0:2181\n\
                           server.2=zoo2:2888:3888:participant;0.0.0.0:2181\n\
                           server.3=zoo3:2888:3888:participant;0.0.0.0:2181";
