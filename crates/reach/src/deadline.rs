@@ -13,7 +13,7 @@ pub struct Deadline {
 }
 
 impl Deadline {
-    /// `limit` from now.
+    /// The deadline that is `limit` from now.
     #[expect(clippy::disallowed_methods, reason = "deadlines are where monotonic time enters")]
     pub fn after(limit: Duration) -> Self {
         let started = Instant::now();
@@ -31,7 +31,7 @@ impl Deadline {
         Deadline { started: self.started, at: self.at.min(other.at) }
     }
 
-    /// For work that waits for `extra` time by design.
+    /// Extends the deadline for work that waits for `extra` time by design.
     pub fn extended_by(&self, extra: Duration) -> Deadline {
         Deadline { started: self.started, at: self.at + extra.min(MAX_DURATION) }
     }

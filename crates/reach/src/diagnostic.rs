@@ -37,7 +37,7 @@ impl Activity {
         Activity::begin_with_wait(Wait::begin_call(&describe), describe)
     }
 
-    /// The same for a step of a run, which a line about a wait always names.
+    /// Begins the activity for a step of a run. A line about a wait always names such a step.
     pub fn begin_step(describe: impl Fn() -> String) -> Activity {
         Activity::begin_with_wait(Wait::begin_step(&describe), describe)
     }
@@ -52,7 +52,7 @@ impl Activity {
         Activity { entry, _wait: wait }
     }
 
-    /// Without the login and the query of the URL.
+    /// The description omits the login and the query of the URL.
     pub fn begin_request(request: &reqwest::Request) -> Activity {
         // A path can contain a key or a session, which only the user who turns on the log has asked to see.
         let wait =

@@ -32,7 +32,7 @@ pub fn name_target(target: &Target) -> (Vec<String>, Option<String>) {
     (options, Some(target_url(target.backend, &target.endpoints) + chroot))
 }
 
-/// Without a secret: only the file that has it is named.
+/// The options never contain a secret: they only name the file that has it.
 pub fn connection_options(target: &Target) -> Vec<String> {
     let tls = &target.tls;
     let (user, secret) = match &target.auth {

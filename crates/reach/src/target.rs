@@ -19,7 +19,7 @@ use std::time::Duration;
 
 #[derive(Debug, Clone)]
 pub struct Target {
-    /// From the config file, or derived from the endpoints.
+    /// The name is from the config file, or derived from the endpoints.
     pub name: String,
     pub backend: BackendKind,
     /// Client URLs, scheme included, without duplicates.
@@ -51,9 +51,9 @@ pub struct Target {
 #[derive(Debug, Clone)]
 pub struct Containers {
     pub platform: Arc<dyn Platform>,
-    /// For a recovery.
+    /// A recovery reaches the data through these volumes.
     pub volumes: Arc<crate::host::volumes::VolumeHosts>,
-    /// Such as `k8s://milvus/etcd`.
+    /// A URL such as `k8s://milvus/etcd`.
     pub url: String,
     /// The options with which the user has named it, each as one word.
     pub options: Vec<String>,
@@ -62,7 +62,7 @@ pub struct Containers {
 /// What runs the containers of one cluster. `container` is the name of a pod, or of a container of Docker.
 #[async_trait]
 pub trait Platform: Debug + Send + Sync {
-    /// As it was when a connection was last opened.
+    /// The workload as it was when a connection was last opened.
     fn describe(&self) -> Workload;
 
     /// By its settings: its data directory, then that of its log if it has one. Empty if they do not tell.
@@ -107,7 +107,7 @@ pub trait Platform: Debug + Send + Sync {
     /// The pod or the container that has this address, if it may be seen.
     async fn name_address(&self, address: IpAddr, deadline: Deadline) -> Option<String>;
 
-    /// Read now.
+    /// Reads the current state of the container from the platform.
     async fn read_instance(
         &self,
         container: &str,
@@ -149,7 +149,7 @@ pub struct ContainerInstance {
     pub is_ready: bool,
     /// Whether it is known that its server does not start.
     pub has_failed: bool,
-    /// In the platform's word, such as `CrashLoopBackOff`.
+    /// The platform's word for the state, such as `CrashLoopBackOff`.
     pub state: String,
 }
 
@@ -191,7 +191,7 @@ impl Target {
         self.timeout.map_or(usual, |declared| declared.max(usual))
     }
 
-    /// Those of this machine.
+    /// The credential files that are on this machine.
     pub fn list_credential_files(&self) -> impl Iterator<Item = PathBuf> {
         let login = self.auth.as_ref().and_then(|auth| match auth {
             Auth::Sasl { file, .. } => Some(file),
@@ -299,7 +299,7 @@ impl TlsFiles {
 pub struct LockScope {
     /// ZooKeeper: the path at the end of a connect string, such as `/kafka`.
     pub chroot: Option<String>,
-    /// Consul Enterprise.
+    /// Namespaces exist only in Consul Enterprise.
     pub namespace: Option<String>,
     pub partition: Option<String>,
 }
@@ -349,11 +349,11 @@ impl Auth {
 pub struct KerberosLogin {
     pub keytab: Option<PathBuf>,
     pub cache: Option<TicketCache>,
-    /// Without it, the only one in the keytab, or that of the cache.
+    /// The default is the only principal in the keytab, or the principal of the cache.
     pub principal: Option<String>,
     /// `_HOST` in it stands for the host of each server.
     pub server_principal: Option<String>,
-    /// `krb5.conf`
+    /// The `krb5.conf` files.
     pub settings_files: Vec<PathBuf>,
     /// The file that names the keytab or the cache.
     pub jaas_file: Option<PathBuf>,
@@ -361,13 +361,13 @@ pub struct KerberosLogin {
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TicketCache {
-    /// As `krb5.conf` says.
+    /// The cache that `krb5.conf` names.
     Default,
-    /// Such as `FILE:/tmp/krb5cc_0`.
+    /// A cache name such as `FILE:/tmp/krb5cc_0`.
     Named(String),
 }
 
-/// Never printed.
+/// A secret is never printed.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Secret(String);
 
@@ -376,7 +376,7 @@ impl Secret {
         Secret(secret.into())
     }
 
-    /// Only for the code that sends it.
+    /// Only the code that sends the secret may call this.
     pub fn expose(&self) -> &str {
         &self.0
     }

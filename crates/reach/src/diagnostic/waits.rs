@@ -9,7 +9,7 @@ use std::time::Duration;
 /// A call that is younger is one of many, and explains no wait.
 const SLOW_CALL: Duration = Duration::from_secs(1);
 
-/// In one line.
+/// The most waits that one line names.
 const MAX_NAMED: usize = 3;
 
 static IS_RECORDED: AtomicBool = AtomicBool::new(false);

@@ -35,7 +35,7 @@ const PROBE_PORT_TRIES: usize = 16;
 /// By default, every address is dialled directly.
 #[derive(Debug, Clone, Default)]
 pub struct Dialer {
-    /// By host in lower case, and port.
+    /// The routes, by lower-case host and port.
     routes: Arc<BTreeMap<(String, u16), Arc<dyn Route>>>,
     /// If it is set, nothing is dialled directly.
     network: Option<Arc<network::NetworkRoutes>>,
@@ -115,7 +115,7 @@ impl Dialer {
         deadline.limited_to(if self.network.is_some() { limit * NETWORK_FACTOR } else { limit })
     }
 
-    /// The same for its connection. No firewall drops a port-forward, so one that is slow is worth waiting for.
+    /// Limits the connection of a probe. No firewall drops a port-forward, so a slow one is worth waiting for.
     pub fn limit_connection(&self, deadline: Deadline, limit: Duration) -> Deadline {
         let usual = self.limit_probe(deadline, limit);
         match self.network.as_ref().is_some_and(|routes| routes.network.closes_late()) {
@@ -213,7 +213,7 @@ impl Dialer {
         Some(target.ip().is_loopback() || socket.local_addr().ok()?.ip() == target.ip())
     }
 
-    /// For a connection that the server may refuse, and log.
+    /// Opens a connection that the server may refuse, and log.
     pub async fn connect_probe(&self, address: &Address) -> io::Result<TcpStream> {
         if self.find_route(address).is_some() || address.is_socket() {
             return self.connect(address).await;

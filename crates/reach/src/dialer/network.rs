@@ -75,7 +75,7 @@ impl FarEnd for TcpStream {
     }
 }
 
-/// For a network that this machine is in.
+/// Connects within a network that this machine is in.
 #[expect(clippy::disallowed_methods, reason = "it is the end of a route")]
 pub async fn connect_directly(host: &str, port: u16) -> Result<Box<dyn FarEnd>, Trouble> {
     match TcpStream::connect((host, port)).await {
@@ -84,7 +84,7 @@ pub async fn connect_directly(host: &str, port: u16) -> Result<Box<dyn FarEnd>, 
     }
 }
 
-/// Of a connection attempt.
+/// Describes the error of a connection attempt.
 pub fn describe_failure(error: &io::Error) -> Trouble {
     match error.kind() {
         io::ErrorKind::ConnectionRefused => {
@@ -139,7 +139,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// With the reason why no port could be opened.
+/// Holds the reason why no port could be opened.
 #[derive(Debug)]
 struct NoRoute(String);
 

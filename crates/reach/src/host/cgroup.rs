@@ -51,7 +51,7 @@ fn parse_origin(text: &str) -> ProcessOrigin {
     if let Some(uid) = parts().find_map(of_user) {
         return ProcessOrigin::Session(uid);
     }
-    // Of nested units the outer one is the system's: it is what `systemctl` stops.
+    // If units are nested, the outer one is the system's: it is what `systemctl` stops.
     let unit = parts().find(|part| part.ends_with(".service"));
     match unit {
         Some(unit) if !unit.starts_with("user@") => ProcessOrigin::Unit(unit.to_owned()),

@@ -24,7 +24,7 @@ pub(super) enum ChildInput {
 
 #[derive(Debug)]
 pub(super) enum OutputSink {
-    /// Only the first bytes, up to this limit.
+    /// Keeps only the first bytes, up to this limit.
     Kept(usize),
     File(File),
 }
@@ -95,7 +95,7 @@ pub(super) async fn run_local(
     }
 }
 
-/// As in a shell.
+/// The exit code as a shell reports it: 128 plus the number of a fatal signal.
 fn exit_code(status: ExitStatus) -> i32 {
     status.code().unwrap_or_else(|| 128 + status.signal().unwrap_or_default())
 }

@@ -15,7 +15,7 @@ const MOUNTS_LIMIT: u64 = 1 << 20;
 pub enum ProgramFiles {
     /// The server runs on the host itself: at the same path.
     Host,
-    /// In these layers of an image, the upper one first.
+    /// The files are in these layers of an image, the upper one first.
     Image(Vec<PathBuf>),
 }
 

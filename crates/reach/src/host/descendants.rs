@@ -8,7 +8,7 @@ pub fn list_descendants(ancestor: u32) -> Vec<ProcessId> {
     list_descendants_except(ancestor, &[])
 }
 
-/// The same without some processes and those below them.
+/// Lists the descendants, except `others` and the processes below them.
 pub fn list_descendants_except(ancestor: u32, others: &[ProcessId]) -> Vec<ProcessId> {
     let is_other =
         |pid: u32, ticks: u64| others.iter().any(|other| (other.pid, other.start_ticks) == (pid, ticks));
@@ -40,7 +40,7 @@ pub fn kill_descendants(ancestor: u32) {
     kill_descendants_except(ancestor, &[]);
 }
 
-/// The same without some processes and those below them.
+/// Kills the descendants, except `others` and the processes below them.
 pub fn kill_descendants_except(ancestor: u32, others: &[ProcessId]) {
     let mut stopped: Vec<ProcessId> = Vec::new();
     loop {

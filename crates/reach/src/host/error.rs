@@ -18,7 +18,7 @@ pub enum HostError {
     Exists(HostOperation),
     #[error("{}: permission denied{}", .0, if .0.lacks_root { LACKS_ROOT } else { "" })]
     Permission(HostOperation),
-    /// Of the device, or of the user's quota.
+    /// The device is full, or the user's quota is used up.
     #[error("{0}: no space left")]
     NoSpace(HostOperation),
     #[error("{0}: not on the same file system, so it cannot be renamed")]
@@ -43,7 +43,7 @@ pub enum HostError {
     Failed {
         host: String,
         argv0: String,
-        /// As in [`super::CommandOutput::code`].
+        /// The exit code, as in [`super::CommandOutput::code`].
         code: i32,
         stderr: String,
     },
@@ -97,7 +97,7 @@ impl HostOperation {
         HostError::Refused { operation: self, reason: reason.to_string() }
     }
 
-    /// From the error of a system call.
+    /// Converts the error of a system call.
     pub(super) fn error_from(mut self, trouble: PathError) -> HostError {
         if let Some(path) = trouble.path {
             self.what = format!("{} (at {})", self.what, path.display());
@@ -115,7 +115,7 @@ impl HostOperation {
         }
     }
 
-    /// From the standard error of a remote command in the C locale.
+    /// Classifies the standard error of a remote command that ran in the C locale.
     pub(super) fn error_from_stderr(self, stderr: &[u8]) -> HostError {
         let text = String::from_utf8_lossy(stderr);
         let last = text.trim_end().lines().next_back().unwrap_or("it failed without a message");

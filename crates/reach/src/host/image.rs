@@ -73,7 +73,7 @@ async fn run_ctr(host: &dyn Host, words: &[&str], deadline: Deadline) -> Result<
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
-/// Of the line that begins with this word.
+/// Returns a column of the line that begins with the word `first`.
 fn find_column<'t>(table: &'t str, first: &str, column: usize) -> Option<&'t str> {
     table.lines().find(|line| line.split_whitespace().next() == Some(first))?.split_whitespace().nth(column)
 }

@@ -121,7 +121,7 @@ impl UnitLaunch {
         let command = properties(shown, "ExecStart")
             .find_map(|value| value.split_once("argv[]=")?.1.split(" ; ignore_errors=").next());
         let cwd = properties(shown, "WorkingDirectory").next().filter(|dir| dir.starts_with('/'));
-        // `/etc/default/etcd (ignore_errors=yes)`
+        // An entry looks like `/etc/default/etcd (ignore_errors=yes)`.
         let files =
             properties(shown, "EnvironmentFiles").filter_map(|value| value.split(" (ignore_errors=").next());
         UnitLaunch {

@@ -78,7 +78,7 @@ pub trait Host: Send + Sync {
     /// check [`CommandOutput::code`].
     async fn run_read_only(&self, argv: &[OsString], deadline: Deadline) -> Result<CommandOutput, HostError>;
 
-    /// The same with its output, of any length, in an empty file on this machine.
+    /// Like `run_read_only`, but writes the output, of any length, into an empty file on this machine.
     async fn run_into(
         &self,
         argv: &[OsString],
@@ -101,7 +101,7 @@ pub trait Host: Send + Sync {
     /// Names in a directory, sorted by bytes, without `.` and `..`.
     async fn list_dir(&self, path: &Path, deadline: Deadline) -> Result<Vec<OsString>, HostError>;
 
-    /// The same for each of these directories. One that does not exist has no names.
+    /// Like `list_dir`, for each of these directories. A directory that does not exist has no names.
     async fn list_dirs(&self, paths: &[&Path], deadline: Deadline) -> Result<Vec<Vec<OsString>>, HostError> {
         list_each_dir(self, paths, deadline).await
     }
@@ -311,7 +311,7 @@ impl HostSpec {
     }
 }
 
-/// Connects to nothing.
+/// Opening a host does not connect to it.
 pub fn open_host(declared: &HostSpec) -> Result<Box<dyn Host>, HostError> {
     Ok(match declared {
         HostSpec::Local => Box::new(local::LocalHost),
@@ -345,7 +345,7 @@ pub const OUTPUT_LIMIT: usize = 1 << 20;
 pub const STDERR_LIMIT: usize = 16 << 10;
 
 impl CommandOutput {
-    /// Its standard error as it may be quoted: without secrets.
+    /// The command's standard error without secrets, so that it may be quoted.
     pub fn messages(&self) -> String {
         crate::quote::secrets::hide_secrets(String::from_utf8_lossy(&self.stderr).trim())
     }
@@ -393,7 +393,7 @@ pub enum FileKind {
 }
 
 impl FileKind {
-    /// From the type bits of `st_mode`.
+    /// Reads the type bits of `st_mode`.
     fn from_mode(raw: u32) -> FileKind {
         match raw & 0o170_000 {
             0o100_000 => FileKind::File,
@@ -421,7 +421,7 @@ fn parent_dir(path: &Path) -> &Path {
     path.parent().unwrap_or(path)
 }
 
-/// Of directories that do not exist, the names count.
+/// Directories that do not exist are compared by name.
 pub async fn is_same_dir(host: &dyn Host, a: &Path, b: &Path, deadline: Deadline) -> Result<bool, HostError> {
     let real = |path: PathBuf| async move {
         match host.real_path(&path, deadline).await {

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 pub(super) struct Mount {
     id: u64,
-    /// `MAJOR:MINOR`
+    /// The device number, as `MAJOR:MINOR`.
     pub(super) device: Vec<u8>,
     /// The directory of that file system which is mounted.
     pub(super) root: PathBuf,

@@ -13,7 +13,7 @@ const MOUNTS_LIMIT: u64 = 1 << 20;
 pub struct PathMap(Vec<(PathBuf, PathBuf)>);
 
 impl Default for PathMap {
-    /// For a server that sees the files of its host.
+    /// The map for a server that sees the files of its host.
     fn default() -> PathMap {
         PathMap(vec![("/".into(), "/".into())])
     }
@@ -24,7 +24,7 @@ impl PathMap {
         PathMap(pairs)
     }
 
-    /// Of a process: it may have mounts of its own, in a container or by its unit.
+    /// A process may have mounts of its own, in a container or through its unit.
     pub async fn of_process(host: &dyn Host, pid: u32, deadline: Deadline) -> PathMap {
         let read = async |of: &str| {
             host.read_file(Path::new(&format!("/proc/{of}/mountinfo")), MOUNTS_LIMIT, deadline)
@@ -33,7 +33,7 @@ impl PathMap {
         };
         let its = read(&pid.to_string()).await;
         let own = read("self").await;
-        // Without permission to read them, its files are out of reach too.
+        // If the mounts of the process may not be read, its files are out of reach too.
         if its == own || its.is_empty() { PathMap::default() } else { PathMap::from_mounts(&its, &own) }
     }
 
@@ -60,13 +60,13 @@ impl PathMap {
     /// `None` if the host cannot see it.
     pub fn to_host(&self, path: &Path) -> Option<PathBuf> {
         let above = self.0.iter().filter(|(inside, _)| path.starts_with(inside));
-        // Of several on the same mount point, the last one hides the others.
+        // If several mounts have the same mount point, the last one hides the others.
         let (inside, outside) = above.max_by_key(|(inside, _)| inside.components().count())?;
         Some(join(outside, path.strip_prefix(inside).ok()?))
     }
 }
 
-/// Without the slash that an empty path would add.
+/// Joins the paths without the trailing slash that an empty path would add.
 fn join(dir: &Path, below: &Path) -> PathBuf {
     if below.as_os_str().is_empty() { dir.to_owned() } else { dir.join(below) }
 }

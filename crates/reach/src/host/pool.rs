@@ -36,13 +36,13 @@ impl Hosts {
         self.timeout
     }
 
-    /// For a cluster in pods or containers.
+    /// A cluster in pods or containers needs these volume hosts.
     #[must_use]
     pub fn with_volumes(self, volumes: Option<Arc<VolumeHosts>>) -> Hosts {
         Hosts { volumes, ..self }
     }
 
-    /// Connects to nothing.
+    /// Opening a host does not connect to it.
     pub fn open(&self, spec: &HostSpec) -> Result<Rc<dyn Host>, HostError> {
         let destination = match (spec, &self.volumes) {
             (HostSpec::Local, _) => return Ok(Rc::new(LocalHost)),

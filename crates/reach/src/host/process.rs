@@ -46,7 +46,7 @@ pub enum Signal {
 }
 
 impl Signal {
-    /// As `kill -s` has it.
+    /// The name that `kill -s` accepts.
     pub fn name(self) -> &'static str {
         match self {
             Signal::Term => "TERM",

@@ -146,7 +146,7 @@ pub(super) mod tests {
     use std::fs::{self, File};
     use std::time::Duration;
 
-    /// For each kind of host.
+    /// The tests of each kind of host run this check.
     pub(in crate::host) async fn check_deletion(host: &dyn Host) {
         let dir = tempfile::tempdir().expect("a directory");
         let dir = dir.path().canonicalize().expect("its path");

@@ -16,7 +16,7 @@ pub(super) fn guard_script(consent: &Consent, host: &str, script: &str) -> Strin
         .collect()
 }
 
-/// For a change that this process makes itself, on its own machine.
+/// Checks a change that this process makes itself, on its own machine.
 pub(super) fn check_here(consent: &Consent, host: &str) -> Result<(), HostError> {
     match consent.list_ending_files(host).iter().any(|path| path.exists()) {
         true => Err(HostOperation::new(host, "change", "the host").refused_error(REFUSAL)),

@@ -107,7 +107,7 @@ fn trust_entry(path: &Path, found: &FileStat) -> PathEntry {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ServerData {
     pub dir: PathBuf,
-    /// At least one of them exists. bbolt locks each with flock(2).
+    /// At least one of these databases exists. bbolt locks each with flock(2).
     pub databases: Vec<PathBuf>,
 }
 
@@ -116,7 +116,7 @@ impl ServerData {
         ServerData { dir: dir.to_owned(), databases: vec![dir.join("member/snap/db")] }
     }
 
-    /// With either log store.
+    /// Covers both of Consul's log stores.
     pub fn for_consul(dir: &Path) -> ServerData {
         let databases = ["raft/raft.db", "raft/wal/wal-meta.db"].map(|file| dir.join(file));
         ServerData { dir: dir.to_owned(), databases: databases.into() }

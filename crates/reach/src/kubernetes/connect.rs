@@ -18,7 +18,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_rustls::TlsConnector;
 use tower::{Service, ServiceExt};
 
-/// As in client-go. It also keeps an idle port-forward open behind NAT.
+/// The same interval as in client-go. It also keeps an idle port-forward open behind NAT.
 const KEEP_ALIVE: Duration = Duration::from_secs(30);
 
 pub(super) trait ApiStream: AsyncRead + AsyncWrite + Unpin + Send {}
@@ -37,7 +37,7 @@ pub(super) struct Connector {
     pub(super) tls: Arc<ClientConfig>,
     /// Verified in place of the host.
     pub(super) server_name: Option<String>,
-    /// With the TLS for a proxy that speaks it.
+    /// The proxy, and the TLS configuration in case the proxy uses TLS.
     pub(super) proxy: Option<(Intercept, Arc<ClientConfig>)>,
 }
 

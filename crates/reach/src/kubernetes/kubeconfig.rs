@@ -77,7 +77,7 @@ pub(super) struct UserEntry {
     pub(super) as_user_extra: Value,
 }
 
-/// Its paths are relative to the working directory.
+/// The paths in this context are relative to the working directory.
 pub(super) struct ChosenContext {
     pub(super) cluster: ClusterEntry,
     pub(super) user: UserEntry,

@@ -71,7 +71,7 @@ impl ApiServer {
         ApiServer::open_or_advise(access, around).map_err(ErrorChain::from)
     }
 
-    /// The same, with what to do about an error.
+    /// Like `open`, but an error also says what to do about it.
     pub fn open_or_advise(access: &ApiAccess, around: Surroundings<'_>) -> Result<ApiServer, Failure> {
         let files = access.kubeconfig.clone().map_or_else(|| around.find_kubeconfigs(), |file| vec![file]);
         if !files.is_empty() {
@@ -96,7 +96,7 @@ impl ApiServer {
         }
     }
 
-    /// For the tests of other crates.
+    /// The tests of other crates use this constructor.
     #[doc(hidden)]
     pub fn without_login(url: &str) -> Result<ApiServer, ErrorChain> {
         let cluster = ClusterEntry { server: Setting(Some(url.to_owned())), ..ClusterEntry::default() };
@@ -275,7 +275,7 @@ fn withhold_variables(info: &mut AuthInfo) {
     }
 }
 
-/// For a login program with `provideClusterInfo`.
+/// Describes the cluster for a login program with `provideClusterInfo`.
 fn describe_cluster(cluster: &ClusterEntry, files: &TlsFiles) -> Result<ExecAuthCluster, ErrorChain> {
     let inline = files.ca.as_ref().and_then(|ca| files.in_memory.get(ca));
     let described = json!({
@@ -307,7 +307,7 @@ fn explain_failed_login(error: kube::Error, program: Option<&ExecConfig>) -> Str
     }
 }
 
-/// Without the program's output, which may have a token.
+/// Omits the login program's output, which may contain a token.
 pub(super) fn describe_login_error(error: &AuthError) -> String {
     match error {
         AuthError::AuthExecStart(error) => format!("its login program cannot be started: {error}"),

@@ -32,7 +32,7 @@ use serde_json::Value;
 /// Objects in one answer. One with its managed fields has 10 to 50 kB.
 const PAGE_SIZE: usize = 200;
 
-/// 20,000 objects.
+/// This limit allows 20,000 objects.
 const MAX_PAGES: usize = 100;
 
 #[derive(Clone)]

@@ -207,7 +207,7 @@ impl TlsProbe {
         }
     }
 
-    /// The chain, read.
+    /// The parsed certificates of the chain.
     pub fn certificates(&self) -> Observed<Vec<Certificate>> {
         match (&self.reply, certificate::parse_chain(&self.chain)) {
             (Err(trouble), Ok(chain)) if chain.is_empty() => Observed::unknown(trouble),

@@ -29,15 +29,15 @@ pub struct LogTail {
 /// Where the whole of a log is.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum LogSource {
-    /// Its rotated files are beside it.
+    /// A log file, with its rotated files beside it.
     File(PathBuf),
     /// All files in it are parts of the log.
     Directory(PathBuf),
     /// The journal of this unit.
     Journal(String),
-    /// With the engine that runs its container.
+    /// The engine that runs the container has the log.
     Container,
-    /// With Kubernetes, whose port-forwards connect from the loopback of the pod.
+    /// Kubernetes has the log. Its port-forwards connect from the loopback of the pod.
     Pod,
 }
 

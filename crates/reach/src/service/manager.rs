@@ -42,7 +42,7 @@ macro_rules! service_kinds {
                 None$(.or_else(|| <$type as Declared>::from_keys(given).map(ServiceManager::$variant)))+
             }
 
-            /// Its keys and values in the config file.
+            /// The manager's keys and values in the config file.
             pub fn to_keys(&self) -> Vec<(&'static str, String)> {
                 match self {
                     $(ServiceManager::$variant(kind) => kind.to_keys(),)+
@@ -61,7 +61,7 @@ pub trait Declared: Sized {
     /// `value` gives that of a key.
     fn from_values(value: impl Fn(&str) -> String) -> Self;
 
-    /// In the order of `KEYS`.
+    /// The values are in the order of `KEYS`.
     fn values(&self) -> Vec<String>;
 
     fn from_keys(given: &[(&str, &str)]) -> Option<Self> {
@@ -81,7 +81,7 @@ pub trait Declared: Sized {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ServiceVerb {
     Start,
-    /// And keep it stopped.
+    /// Stop the service, and keep it stopped.
     Stop,
     /// Let it start again.
     Release,
@@ -91,9 +91,9 @@ pub enum ServiceVerb {
 /// How a service starts its server.
 #[derive(Debug, Clone)]
 pub enum Launch {
-    /// On the host itself.
+    /// The command runs on the host itself.
     Command(LaunchCommand),
-    /// As the file at this path declares them.
+    /// The containers, as the file at this path declares them.
     Containers(PathBuf, Vec<PodContainer>),
 }
 
@@ -101,17 +101,17 @@ pub enum Launch {
 pub enum ServiceNeed {
     Root,
     WritableDir(PathBuf),
-    /// As a shell finds it.
+    /// A program, as a shell finds it.
     Program(String),
 }
 
 /// One service, by the rules of its kind. [`Service`] adds what holds for all: a running process counts more than any state.
 #[async_trait]
 pub trait Manager: Sync {
-    /// In an error: `the unit etcd`.
+    /// Names the service in an error, such as `the unit etcd`.
     fn describe(&self) -> String;
 
-    /// In a plan. `data` is the path by which its process is recognised.
+    /// Names the service in a plan. `data` is the path by which its process is recognised.
     fn describe_with(&self, _data: &Path) -> String {
         self.describe()
     }
@@ -248,7 +248,7 @@ pub trait Manager: Sync {
         None
     }
 
-    /// As whom it starts the server, if it tells.
+    /// The user that the manager starts the server as, if it reports that.
     async fn find_user(&self, _: &dyn Host, _: Deadline) -> Option<Owner> {
         None
     }

@@ -80,12 +80,12 @@ pub struct ProcessMatcher {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum RunStatus {
-    /// In systemd: or starting.
+    /// For systemd, this includes a unit that is starting.
     Running,
     /// It has no process, but its service manager starts one, now or after a pause.
     Starting,
     Stopped,
-    /// With the reason.
+    /// Holds the reason why the status is unknown.
     Unknown(String),
 }
 
@@ -174,7 +174,7 @@ impl<'a> Service<'a> {
         declared: &'a ServiceManager,
         processes: Option<&'a ProcessMatcher>,
     ) -> Service<'a> {
-        // From its volumes, no process of a container is seen.
+        // The processes of a container are not visible from its volumes.
         Service { host, manager: declared.kind(), processes: processes.filter(|_| host.volumes().is_none()) }
     }
 
@@ -205,7 +205,7 @@ impl<'a> Service<'a> {
         self.manager.managed_status(self, deadline).await
     }
 
-    /// Its running processes; `None` without a process matcher.
+    /// The service's running processes; `None` without a process matcher.
     pub async fn process_ids(&self, deadline: Deadline) -> Result<Option<Vec<ProcessId>>, ServiceError> {
         let found = self.find_processes(deadline).await?;
         Ok(found.map(|found| found.running().map(|process| process.id).collect()))

@@ -132,7 +132,7 @@ impl Manager for Manifest {
         Ok(ServiceState::Manifest { in_place })
     }
 
-    /// Its start takes the kubelet some seconds.
+    /// The kubelet takes some seconds to start the pod.
     async fn start(
         &self,
         service: &Service<'_>,
@@ -208,7 +208,7 @@ impl Manager for Manifest {
         Unit(KUBELET.into()).name_boot_command(setting)
     }
 
-    /// Its stop holds it.
+    /// Stopping a static pod already holds it.
     async fn hold(&self, _: &Service<'_>, _: &Consent, _: Deadline) -> Result<HoldResult, ServiceError> {
         Ok(HoldResult::Firmly)
     }
@@ -237,7 +237,7 @@ impl Manager for Manifest {
         Ok(None)
     }
 
-    /// Also while its manifest is moved away.
+    /// Also works while the manifest is moved away.
     async fn read_launch(&self, host: &dyn Host, deadline: Deadline) -> Result<Launch, ErrorChain> {
         let manifest = self.0.as_path();
         let mut path = manifest.to_owned();

@@ -14,7 +14,7 @@ pub(super) struct Contents {
 }
 
 pub(super) enum DecodeError {
-    /// With the name of its format.
+    /// The error of a key store, and the name of its format.
     Store(&'static str, StoreError),
     /// A key in PEM form that cannot be decrypted.
     EncryptedKey,

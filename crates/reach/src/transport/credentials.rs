@@ -145,7 +145,7 @@ impl Credentials {
         self.with_certificate.cert_path.as_deref()
     }
 
-    /// With the client certificate, without it, and the addresses that receive it.
+    /// The TLS material with and without the client certificate, and the addresses that receive the certificate.
     pub(super) fn http_material(&self) -> (&TlsMaterial, &TlsMaterial, Arc<Recipients>) {
         (&self.with_certificate, &self.without_certificate, self.recipients.clone())
     }

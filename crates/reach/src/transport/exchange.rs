@@ -47,7 +47,7 @@ pub async fn connect_tcp(
     activity.end_with(await_connection(dialer.connect(address), deadline).await).map(send_at_once)
 }
 
-/// For a connection that the server may refuse, and log.
+/// Opens a connection that the server may refuse, and log.
 pub async fn connect_probe(
     dialer: &Dialer,
     address: &Address,
@@ -135,7 +135,7 @@ pub struct RawReply {
     pub cut: Option<Trouble>,
 }
 
-/// For protocols in which the end of the connection ends the answer.
+/// Sends a request in a protocol whose response ends when the connection closes.
 pub async fn request_until_closed(
     stream: &mut (impl AsyncRead + AsyncWrite + Unpin),
     request: &[u8],

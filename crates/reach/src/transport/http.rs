@@ -22,10 +22,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use tokio::io::AsyncReadExt;
 
-/// So much of a file is sent at a time.
+/// A file is sent in pieces of this size.
 const FILE_PIECE_BYTES: usize = 1 << 18;
 
-/// For the route of a stream, whose caller limits the whole wait.
+/// The timeout for the route of a stream, whose caller limits the whole wait.
 const ROUTE_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(60);
 
 /// An HTTP client of one target. Each answer is limited; only [`Self::for_one_observation`] also limits their sum.
@@ -51,7 +51,7 @@ struct RoutedClients {
     without_certificate: TlsMaterial,
     recipients: Arc<Recipients>,
     max_idle: usize,
-    /// By address in lower case.
+    /// The clients, by lower-case address.
     made: Mutex<BTreeMap<Address, reqwest::Client>>,
 }
 

@@ -41,7 +41,7 @@ pub fn check_member_list(members: usize, addresses: usize) -> Result<(), Trouble
     }
 }
 
-/// For the addresses beyond the limit.
+/// The trouble that is reported for each address beyond the limit.
 pub fn too_many_addresses() -> Trouble {
     let detail = format!(
         "not asked: the members report more than {MAX_ADDRESSES} addresses. Find out which member reports them: \

@@ -9,7 +9,7 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 /// A TLS file of a server that was read.
 #[derive(Clone, Copy)]
 pub struct ServerFile<'a> {
-    /// As the settings of the server name it.
+    /// The path as the server's settings name it.
     pub path: &'a str,
     pub content: &'a [u8],
 }

@@ -12,7 +12,7 @@ use x509_parser::extensions::GeneralName;
 #[derive(Debug, Default)]
 pub(super) struct GivenNames {
     names: Vec<ServerName<'static>>,
-    /// By the host that was dialled.
+    /// The names in use, by the host that was dialled.
     used: Mutex<HashMap<ServerName<'static>, String>>,
 }
 

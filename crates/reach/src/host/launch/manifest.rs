@@ -10,10 +10,10 @@ use std::path::PathBuf;
 /// A container of a pod.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PodContainer {
-    /// Without a program, that of the image runs.
+    /// If the command names no program, the image's program runs.
     pub command: LaunchCommand,
     pub image: String,
-    /// Only files of the host: the others are in the container.
+    /// Maps only the files of the host. The other files are in the container.
     pub paths: PathMap,
     pub liveness_probe: Option<Probe>,
     /// `runAsUser`; without it, the image decides.
@@ -45,7 +45,7 @@ impl Probe {
         self.exec.is_some()
     }
 
-    /// Its command line, or the path of its HTTP request.
+    /// The probe's command line, or the path of its HTTP request.
     pub fn request_text(&self) -> String {
         match (&self.exec, &self.http_get) {
             (Some(exec), _) => exec.command.join(" "),
@@ -167,7 +167,7 @@ mod tests {
     use super::*;
     use std::path::Path;
 
-    /// As kubeadm writes it, with flags as two items, and others as comments.
+    /// A manifest as kubeadm writes it, with some flags as two items, and others as comments.
     const ETCD: &str = "apiVersion: v1
 kind: Pod
 metadata:

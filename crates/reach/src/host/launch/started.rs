@@ -48,7 +48,7 @@ impl LaunchCommand {
         let mut words = Vec::new();
         for word in text.split_whitespace() {
             let bare = word.strip_suffix(';');
-            // Of two names that begin alike, the longer one comes later.
+            // If two names begin alike, the longer one comes later.
             let value = self.env.iter().rev().fold(
                 bare.unwrap_or(word).replace(['"', '\''], ""),
                 |word, (name, value)| {

@@ -63,7 +63,7 @@ pub(super) fn same_filesystem(a: &Path, b: &Path) -> Result<bool, PathError> {
     Ok(id(a)? == id(b)?)
 }
 
-/// By the names alone, so it needs no right to enter `above`.
+/// Compares only the paths, so it needs no permission to enter `above`.
 pub fn has_mount_between(above: &Path, below: &Path) -> io::Result<bool> {
     let info = trust::read_record(Path::new("/proc/self/mountinfo"))?;
     Ok(mounts::find_mount_id(&info, above) != mounts::find_mount_id(&info, below))

@@ -40,7 +40,7 @@ pub(super) struct SharedConnection {
     gives_up: bool,
     /// What ssh printed then.
     no_answer: OnceLock<CommandOutput>,
-    /// Or after which time its first login was ended.
+    /// The time after which the first login was ended, if it timed out instead.
     login_timeout: OnceLock<Duration>,
     /// Under sudo: whether the second of the two users is the one who logs in.
     uses_other_user: AtomicBool,
@@ -104,7 +104,7 @@ impl SharedConnection {
         Ok(Some(output))
     }
 
-    /// As whom ssh runs, if not as this process.
+    /// The user that ssh runs as, if that is not the user of this process.
     pub(super) fn find_ssh_user(&self) -> Option<SudoCaller> {
         find_caller().filter(|caller| caller.is_first != self.uses_other_user.load(Ordering::Relaxed))
     }

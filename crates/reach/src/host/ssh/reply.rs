@@ -37,7 +37,7 @@ pub(super) fn parse_names(printed: &[u8]) -> Vec<OsString> {
     names
 }
 
-/// `BLOCKS SIZE`
+/// Parses `BLOCKS SIZE`.
 pub(super) fn parse_free_space(printed: &[u8]) -> Option<u64> {
     let (blocks, size) = std::str::from_utf8(printed).ok()?.trim().split_once(' ')?;
     Some(blocks.parse::<u64>().ok()?.saturating_mul(size.parse().ok()?))
@@ -50,7 +50,7 @@ pub(super) fn parse_sha256(printed: &[u8]) -> Option<String> {
     hex.then(|| String::from_utf8_lossy(digest).into_owned())
 }
 
-/// `DEVICE\nDEVICE\nREAL\0REAL\0`, then `/proc/self/mountinfo`.
+/// Parses `DEVICE\nDEVICE\nREAL\0REAL\0`, followed by `/proc/self/mountinfo`.
 pub(super) fn parse_same_filesystem(printed: &[u8]) -> Option<bool> {
     let mut lines = printed.splitn(3, |byte| *byte == b'\n');
     let one = lines.next()?;
@@ -81,7 +81,7 @@ fn split_locks_reply(printed: &[u8]) -> Option<(u64, u64, &str)> {
     Some((dev.parse().ok()?, ino.parse().ok()?, table))
 }
 
-/// `/proc/PID/FILE\0PIECE\0` …
+/// Parses a sequence of `/proc/PID/FILE\0PIECE\0`.
 pub(super) fn parse_processes(printed: &[u8], prefixes: &[&str]) -> Vec<Process> {
     let mut records: BTreeMap<u32, ProcessFiles> = BTreeMap::new();
     let mut fields = printed.split(|byte| *byte == 0);

@@ -31,7 +31,7 @@ done
 exit 0
 "#;
 
-/// The same for each argument, with a slash after its names. A directory that does not exist has none.
+/// Lists the directory of each argument, with a slash after its names. A directory that does not exist has no names.
 pub(super) const LIST_EACH: &str = r#"
 for dir; do
     if said=$(ls -A -- "$dir/" 2>&1 >/dev/null); then

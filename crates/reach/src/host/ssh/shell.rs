@@ -19,7 +19,7 @@ const OUTPUT_GRACE: Duration = Duration::from_millis(200);
 #[derive(Debug)]
 pub(super) enum ShellError {
     NotStarted(io::Error),
-    /// With the exit code and the message of ssh.
+    /// ssh has ended, with this exit code and message.
     Ended(CommandOutput),
     Sudo(super::SudoRefusal),
 }

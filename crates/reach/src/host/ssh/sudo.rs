@@ -67,7 +67,7 @@ pub(super) fn wrap_line(line: &OsStr) -> OsString {
     pass_to_root_shell(MARK_AND_RUN, line)
 }
 
-/// For a command whose exit code is not read.
+/// Wraps a command whose exit code is not read.
 pub(super) fn wrap_line_unmarked(line: &OsStr) -> OsString {
     pass_to_root_shell(r#"exec "$@""#, line)
 }

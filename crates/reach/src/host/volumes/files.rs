@@ -27,7 +27,7 @@ fn to_word(path: &Path) -> &[u8] {
     path.as_os_str().as_bytes()
 }
 
-/// `struct statx`.
+/// Parses a `struct statx`.
 fn parse_stat(bytes: &[u8]) -> FileStat {
     let number = |at, width| read_number(bytes, at, width);
     let mode = number(28, 2) as u32;
@@ -43,7 +43,7 @@ fn parse_stat(bytes: &[u8]) -> FileStat {
     }
 }
 
-/// Of `struct linux_dirent64`: its length is at byte 16, and its name at 19.
+/// Parses `struct linux_dirent64` records. The length of a record is at byte 16, and its name at byte 19.
 fn parse_names(mut bytes: &[u8]) -> Vec<OsString> {
     let mut names = Vec::new();
     while let length @ 20.. = read_number(bytes, 16, 2) as usize

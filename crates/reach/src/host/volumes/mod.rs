@@ -45,7 +45,7 @@ const TRUSTED_FOR: Duration = Duration::from_secs(5);
 #[derive(Debug, Clone, Copy)]
 pub enum HoldEnd<'a> {
     RolledBack,
-    /// Of pods: the run is over, but those that are stopped stay so until the next run ends.
+    /// The run is over, but stopped pods stay stopped until the next run ends.
     GateStays,
     /// All volumes have the data of this cluster now.
     Filled {
@@ -84,10 +84,10 @@ pub trait ContainerRuntime: Debug + Send + Sync {
         deadline: Deadline,
     ) -> Result<(), ErrorChain>;
 
-    /// As the platform has it now, never by a failed connection.
+    /// The state that the platform reports now. It is never inferred from a failed connection.
     async fn read_state(&self, container: &str, deadline: Deadline) -> Result<ContainerState, ErrorChain>;
 
-    /// Only during a hold. It may return before the container has stopped.
+    /// Works only during a hold. It may return before the container has stopped.
     async fn stop(&self, _: &Consent, container: &str, deadline: Deadline) -> Result<(), ErrorChain>;
 
     async fn start(&self, _: &Consent, container: &str, deadline: Deadline) -> Result<(), ErrorChain>;
@@ -154,7 +154,7 @@ pub trait JournalNote: Send + Sync {
 pub trait HelperStream: Send {
     async fn send(&mut self, bytes: &[u8]) -> Result<(), ErrorChain>;
 
-    /// At least one byte.
+    /// Returns at least one byte.
     async fn receive(&mut self) -> Result<Vec<u8>, ErrorChain>;
 
     /// Whether its helper is being removed: it may still answer, for volumes that are not the member's any more.
@@ -168,7 +168,7 @@ pub enum ContainerState {
     Running,
     /// It starts, ends, or will be started.
     Changing,
-    /// And its platform does not start it.
+    /// The container is stopped, and its platform does not start it.
     Stopped,
 }
 
@@ -181,9 +181,9 @@ pub struct HoldCheck {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HoldObstacle {
     pub kind: ObstacleKind,
-    /// A phrase.
+    /// The reason, as a phrase.
     pub why: String,
-    /// Sentences.
+    /// What to do instead, in whole sentences.
     pub instead: Advice,
 }
 
@@ -225,7 +225,7 @@ impl VolumeHosts {
         VolumeHosts { runtime, hosts: Mutex::default() }
     }
 
-    /// Starts nothing.
+    /// Opening a host starts nothing.
     pub fn open(&self, container: &str) -> VolumeHost {
         let mut hosts = self.hosts.lock().unwrap_or_else(PoisonError::into_inner);
         let new = || VolumeHost {
@@ -250,7 +250,7 @@ impl VolumeHosts {
 pub struct VolumeHost {
     container: String,
     pub runtime: Arc<dyn ContainerRuntime>,
-    /// With the time until which it is taken to work.
+    /// The session, and the time until which it is assumed to work.
     session: Arc<tokio::sync::Mutex<Option<(Session, Deadline)>>>,
 }
 
@@ -341,7 +341,7 @@ pub fn find_helper_program(architecture: &str) -> Result<&'static [u8], ErrorCha
     })
 }
 
-/// For a helper, or a file that is not finished.
+/// A name for a helper, or for a file that is not finished.
 pub fn make_random_name() -> Result<String, ErrorChain> {
     Ok(format!("quorate-{}", crate::trust::random_hex::<5>()?))
 }

@@ -11,7 +11,7 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// As in `helper.c`.
+/// This path must match `helper.c`.
 const OUTPUT_FILE: &str = "/proc/self/fd/10";
 const ERROR_FILE: &str = "/proc/self/fd/11";
 

@@ -12,7 +12,7 @@ const DONE: i64 = 0;
 const BYTES: i64 = 1;
 const ZEROS: i64 = 2;
 
-/// In the order of `helper.c`.
+/// The calls are in the same order as in `helper.c`.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Call {
     User,
@@ -20,13 +20,13 @@ pub(super) enum Call {
     Space,
     Resolve,
     List,
-    /// With the offset, and the greatest length.
+    /// Takes the offset and the maximum length.
     Read,
     Hash,
     Locked,
-    /// With the mode, and the length of the input.
+    /// Takes the mode and the length of the input.
     Create,
-    /// With the offset, and the length of the input.
+    /// Takes the offset and the length of the input.
     Patch,
     Copy,
     Rename,
@@ -37,9 +37,9 @@ pub(super) enum Call {
     ChangeMode,
     Sync,
     Start,
-    /// With a signal, or 0.
+    /// Takes a signal, or 0.
     End,
-    /// With the port.
+    /// Takes the port.
     Ask,
     Unlink,
 }
@@ -48,14 +48,14 @@ pub(super) struct Request<'a> {
     pub(super) call: Call,
     pub(super) numbers: [u64; 2],
     pub(super) words: Vec<&'a [u8]>,
-    /// As many bytes as the second number says.
+    /// The input has as many bytes as the second number says.
     pub(super) input: Option<&'a mut (dyn Read + Send)>,
     pub(super) sink: Sink<'a>,
 }
 
 #[derive(Clone, Copy)]
 pub(super) enum Sink<'a> {
-    /// At most so many bytes.
+    /// Keeps at most this number of bytes.
     Memory(u64),
     File(&'a File),
 }

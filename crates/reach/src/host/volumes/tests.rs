@@ -12,7 +12,7 @@ use std::path::Path;
 #[derive(Debug)]
 struct LocalHelper {
     architecture: &'static str,
-    /// As Rust and QEMU name it.
+    /// The architecture, as Rust and QEMU name it.
     machine: &'static str,
 }
 

@@ -64,7 +64,7 @@ pub enum EncryptionConfigError {
 }
 
 impl Provider {
-    /// As stored values name them, such as `aescbc:v1:key1`.
+    /// The key names as they appear in stored values, such as `aescbc:v1:key1`.
     fn list_key_names(&self) -> impl Iterator<Item = String> {
         let local = [("aescbc", &self.aescbc), ("aesgcm", &self.aesgcm), ("secretbox", &self.secretbox)];
         let local = local.into_iter().flat_map(|(kind, keys)| {
@@ -105,7 +105,7 @@ impl EncryptionConfig {
             .any(|name| name == key)
     }
 
-    /// For a key whose resource is not known.
+    /// Checks a key whose resource is not known.
     pub fn has_key_in_any_rule(&self, key: &str) -> bool {
         let providers = self.resources.iter().flat_map(|rule| &rule.providers);
         providers.flat_map(Provider::list_key_names).any(|name| name == key)

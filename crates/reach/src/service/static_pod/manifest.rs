@@ -106,7 +106,7 @@ async fn find_data_program(
     Ok(None)
 }
 
-/// `registry.k8s.io/etcd` of `registry.k8s.io/etcd:3.6.5-0`.
+/// `registry.k8s.io/etcd:3.6.5-0` → `registry.k8s.io/etcd`.
 fn image_name(image: &str) -> &str {
     let image = image.split('@').next().unwrap_or(image);
     image.rsplit_once(':').filter(|(_, tag)| !tag.contains('/')).map_or(image, |(name, _)| name)

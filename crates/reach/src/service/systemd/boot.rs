@@ -43,7 +43,7 @@ impl<'a> ShownUnit<'a> {
         pullers.chain(self.get("TriggeredBy").split_whitespace()).map(str::to_owned).collect()
     }
 
-    /// By the state of its own file.
+    /// Judges the unit by the state of its own unit file.
     fn judge(self, unit: &str) -> BootStart {
         let enable = command_line("systemctl enable", &[unit]);
         let manual = |state: &str, command, setting| {
