@@ -139,12 +139,12 @@ impl Address {
         }
     }
 
-    /// The same scheme at another place.
+    /// An address with the same scheme, and the IP address and port of `socket`.
     pub fn at_socket(&self, socket: std::net::SocketAddr) -> Address {
         Address { tls: self.tls, host: socket.ip().to_string(), port: socket.port() }
     }
 
-    /// With scheme.
+    /// The address with its scheme.
     pub fn url(&self) -> String {
         let scheme = if self.is_socket() { "unix" } else { "http" };
         format!("{scheme}{}://{}", if self.tls { "s" } else { "" }, self.authority())

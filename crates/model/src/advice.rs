@@ -47,7 +47,7 @@ pub struct Repeat {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CommandOption {
-    /// With its dashes.
+    /// The name includes its dashes.
     pub name: &'static str,
     /// None for a switch. Several are joined by commas.
     pub values: Vec<String>,
@@ -57,7 +57,7 @@ pub struct CommandOption {
 pub struct HostCommand {
     pub host: String,
     pub as_root: bool,
-    /// For a POSIX shell.
+    /// A command line for a POSIX shell.
     pub line: String,
 }
 
@@ -142,7 +142,7 @@ impl Advice {
         }
     }
 
-    /// The same advice for files that were read under another path.
+    /// Adapts the advice to files that were read under another path.
     pub fn replace_path(&mut self, read: &str, shown: &str) {
         for part in &mut self.parts {
             match part {
@@ -255,7 +255,7 @@ impl JsonSchema for Advice {
     }
 }
 
-/// Without a target, and without the options that the user has given.
+/// Shows the advice without a target, and without the options that the user has given.
 impl fmt::Display for Advice {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.render().0)
@@ -313,7 +313,7 @@ impl Repeat {
         self.set.iter().any(|option| option.name == LIST_ONLY)
     }
 
-    /// For a command that is no recovery itself, such as a drill.
+    /// The recovery command to suggest from a command that is not a recovery itself, such as a drill.
     pub fn to_command(&self) -> QuorateCommand {
         QuorateCommand::new("recover run").with_options(&self.set)
     }

@@ -23,7 +23,7 @@ pub struct ConsentRequest<'a> {
     pub yes: bool,
 }
 
-/// Why there is none.
+/// Why there is no consent.
 #[derive(Debug, thiserror::Error)]
 pub enum ConsentError {
     #[error("there is no terminal to confirm on: pass --yes")]

@@ -88,7 +88,7 @@ impl<E: Error + Send + Sync + 'static> From<E> for ErrorChain {
     }
 }
 
-/// For clap and `io::Error::other`.
+/// clap and `io::Error::other` need this conversion.
 impl From<ErrorChain> for Box<AnyError> {
     fn from(error: ErrorChain) -> Box<AnyError> {
         Box::new(error.0)

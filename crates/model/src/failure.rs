@@ -111,7 +111,7 @@ impl Failure {
     }
 }
 
-/// Without the hints.
+/// Shows the failure without its hints.
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.error.fmt(f)

@@ -95,7 +95,7 @@ impl StoredFormat {
         Err(NewerFormat { subject: self.subject, detail })
     }
 
-    /// The same for JSON text: one document, or a list of them. Text that is not JSON has no version.
+    /// Checks the version of JSON text: one document, or a list of them. Text that is not JSON has no version.
     pub fn check_version(self, json: &[u8]) -> Result<(), NewerFormat> {
         let headers = if json.trim_ascii_start().starts_with(b"[") {
             serde_json::from_slice(json).unwrap_or_default()

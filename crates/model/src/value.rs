@@ -55,7 +55,7 @@ impl From<Vec<String>> for Value {
 }
 
 impl Value {
-    /// As a person reads it. Not yet escaped.
+    /// The value as a person reads it. The text is not yet escaped.
     pub fn to_text(&self) -> String {
         match self {
             Value::Count(n) => n.to_string(),
@@ -72,7 +72,7 @@ impl Value {
         }
     }
 
-    /// As JSON carries it: numbers stay numbers.
+    /// The value in JSON, where numbers stay numbers.
     pub fn to_json(&self) -> serde_json::Value {
         match self {
             Value::Count(n) | Value::Bytes(n) => (*n).into(),

@@ -99,7 +99,7 @@ impl From<&'static str> for QuorateCommand {
     }
 }
 
-/// For a POSIX shell.
+/// Formats the command for a POSIX shell.
 impl fmt::Display for QuorateCommand {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "quorate {}", shell_join(&self.to_arguments()))

@@ -114,7 +114,7 @@ pub struct DataCopy<'a> {
     /// Whether it leads a quorum, and its `log_end` was read after that of the other copy.
     pub leads: bool,
     pub members: MemberList<'a>,
-    /// Its member id, if that member is known to have started.
+    /// The copy's member id, if that member is known to have started.
     pub started_as: Option<&'a str>,
 }
 
@@ -142,12 +142,12 @@ impl<'a> DataCopy<'a> {
         }
     }
 
-    /// For a copy that only reports how far it goes.
+    /// A copy that only reports how far it goes.
     pub fn at_position(backend: BackendKind, end: u64) -> DataCopy<'a> {
         DataCopy { end: Some(end), ..DataCopy::unread(backend) }
     }
 
-    /// For a member of which only the last entry was read.
+    /// The copy of a member of which only the last entry was read.
     pub fn at_log_end(backend: BackendKind, end: LogPosition) -> DataCopy<'a> {
         DataCopy { log_end: Some(end), ..DataCopy::unread(backend) }
     }

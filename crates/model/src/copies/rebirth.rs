@@ -21,7 +21,7 @@ pub struct AppliedEntry {
 }
 
 impl AppliedEntry {
-    /// Those that added no revision.
+    /// Counts the entries that added no revision.
     fn count_spare_entries(self) -> i128 {
         i128::from(self.index) - i128::from(self.revision)
     }

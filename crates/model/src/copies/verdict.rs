@@ -2,7 +2,7 @@
 
 use std::cmp::Ordering;
 
-/// Of the first copy to the second one. It is about the writes of clients.
+/// The relation of the first copy to the second one. It is about the writes of clients.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Relation {
     Same,
@@ -125,7 +125,7 @@ impl Verdict {
         self.forward.is_yes() || self.kin == Kinship::Proven && is_later
     }
 
-    /// The same verdict, of the second copy to the first one.
+    /// The verdict with the two copies swapped.
     pub fn reversed(self) -> Verdict {
         let (forward, backward) = (self.backward, self.forward);
         let relation = Relation::from_answers(forward, backward, self.kin);

@@ -87,7 +87,7 @@ pub struct Backups {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum UnreadEvidence {
-    /// Its ids would be the same after a wipe.
+    /// The keys are needed, because the cluster's ids would be the same after a wipe.
     Keys,
     /// The backup is from after a recovery, and old servers can pass its position.
     Term,
@@ -100,7 +100,7 @@ pub struct RecoveryPoint {
     pub observed_at: Timestamp,
     /// The moment has every change that was made before this time.
     pub time: Timestamp,
-    /// Its revision, raft index or zxid.
+    /// The revision, Raft index or zxid of this point.
     pub position: i64,
     /// How many more the cluster had; `None` if they cannot be compared.
     pub changes_behind: Option<u64>,
@@ -129,7 +129,7 @@ impl RecoveryPoint {
 /// One snapshot.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Backup {
-    /// Its path below the directory.
+    /// The path of the snapshot below the directory.
     pub file: String,
     /// When it was taken: by its manifest; else when the file was last written, unless its content is known to be older.
     pub taken_at: Timestamp,
@@ -145,9 +145,9 @@ pub struct Backup {
 /// A backup that may be damaged.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct UnreadBackup {
-    /// With its directory or bucket.
+    /// The path includes the directory or bucket.
     pub path: String,
-    /// A phrase.
+    /// The reason, as a phrase.
     pub why: String,
     pub is_encrypted: bool,
 }
@@ -155,7 +155,7 @@ pub struct UnreadBackup {
 /// The last backup from before a cluster lost data.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct LostBackup {
-    /// Its path below the directory.
+    /// The path of the snapshot below the directory.
     pub file: String,
     pub taken_at: Timestamp,
 }
@@ -163,7 +163,7 @@ pub struct LostBackup {
 /// A key that is not in the EncryptionConfiguration of an API server.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct MissingKey {
-    /// Such as `aescbc:v1:key1`.
+    /// A key name such as `aescbc:v1:key1`.
     pub key: String,
     /// The member on whose host that API server runs.
     pub member: String,
@@ -181,7 +181,7 @@ pub struct RemoteBackup {
 /// A snapshot that does not count for the cluster.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct OtherBackup {
-    /// Its path below the directory.
+    /// The path of the snapshot below the directory.
     pub file: String,
     pub taken_at: Timestamp,
     /// Description of the cluster in its manifest.

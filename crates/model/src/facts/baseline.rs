@@ -5,7 +5,7 @@ use jiff::civil::Date;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// By name. `true` is always the stronger value.
+/// The settings, by name. `true` is always the stronger value.
 pub type SecuritySettings = BTreeMap<String, bool>;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -27,7 +27,7 @@ pub struct BaselineMember {
     pub id: String,
     pub voter: bool,
     pub peer_urls: Vec<String>,
-    /// Only etcd lists them.
+    /// Only etcd lists client URLs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub client_urls: Vec<String>,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -46,6 +46,6 @@ pub struct BaselineCertificate {
     /// Two CAs can have the same name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub issuer_key: Option<String>,
-    /// From this day on it may have been in use.
+    /// The certificate may have been in use from this day on.
     pub since: Date,
 }

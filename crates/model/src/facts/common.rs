@@ -107,7 +107,7 @@ pub enum QuorumRead {
 pub struct Member {
     /// Hex id; empty when membership is not known and only an address is.
     pub id: String,
-    /// Its name; empty when it never started.
+    /// The name is empty if the member never started.
     pub name: String,
     /// Names that it may have, if it is not certain which member of the list it is; else empty.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -160,9 +160,9 @@ pub struct Member {
     pub log_sync: Observed<SyncLatency>,
     /// How long its state store takes to commit.
     pub store_commit: Observed<SyncLatency>,
-    /// Its clock minus ours in milliseconds, and how far off that may be.
+    /// The member's clock minus ours in milliseconds, and how far off that may be.
     pub clock: Observed<ClockOffset>,
-    /// Its sockets, as seen from here.
+    /// The member's sockets, as seen from here.
     pub listeners: Vec<Listener>,
     /// Only `check` reads it, and only for a member that answers and whose service is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -259,7 +259,7 @@ pub struct MembershipView {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct ListedMember {
-    /// Its name; empty when it never started.
+    /// The name is empty if the member never started.
     pub name: String,
     pub voter: bool,
     /// Peer addresses; empty if this source does not report them.
@@ -325,7 +325,7 @@ pub struct CommonFacts {
     /// the cluster is not whole.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub runs: Vec<super::OpenRun>,
-    /// Only `diagnose` measures it.
+    /// Only `diagnose` measures the activity.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub activity: Option<Box<super::activity::Activity>>,
 }

@@ -18,13 +18,13 @@ use std::collections::BTreeMap;
 pub struct ConsulFacts {
     /// One for each address that was asked, in the order of `CommonFacts::endpoints`.
     pub members: Vec<ConsulMember>,
-    /// `/v1/operator/autopilot/configuration`.
+    /// The response of `/v1/operator/autopilot/configuration`.
     pub autopilot: Observed<AutopilotConfig>,
     /// `/v1/operator/autopilot/health`: the leader's view; needs one.
     pub health: Observed<AutopilotHealth>,
     /// `/v1/operator/keyring`: how many nodes of the datacenter have each gossip key.
     pub keyring: Observed<Vec<GossipKeys>>,
-    /// `/v1/connect/ca/roots`.
+    /// The response of `/v1/connect/ca/roots`.
     pub roots: Observed<Vec<MeshRoot>>,
     /// `/v1/operator/autopilot/state`, of which Enterprise makes redundancy zones: asked of that only.
     pub zones: Observed<RedundancyZones>,
@@ -59,7 +59,7 @@ pub struct DepartedServer {
 pub struct ConsulMember {
     /// Its node id, as in the common facts; empty when it did not tell.
     pub id: String,
-    /// Its node name; empty when it did not tell.
+    /// The node name; empty if the server did not report it.
     pub name: String,
     /// The address that was asked.
     pub endpoint: String,
@@ -79,7 +79,7 @@ pub struct ConsulMember {
     pub metrics: Observed<ConsulMetrics>,
     /// `/v1/status/leader`: this can be outdated after the leader has failed.
     pub leader_address: Observed<Option<String>>,
-    /// `/v1/catalog/nodes?stale`.
+    /// The response of `/v1/catalog/nodes?stale`.
     pub catalog: Observed<CatalogView>,
     /// Whether `raft/peers.json` lies in its data directory; read only where the config file says that it is on this
     /// machine.
@@ -136,7 +136,7 @@ pub struct ConsulSettings {
     pub read_replica: bool,
     /// Raft's timing in milliseconds, multiplied already.
     pub heartbeat_ms: Option<f64>,
-    /// The same: how long a leader may go on without hearing from a majority.
+    /// How long a leader may go on without hearing from a majority, in milliseconds and multiplied already.
     pub lease_ms: Option<f64>,
     /// Which store holds the log: `boltdb`, `wal`; unknown before 1.15, where there is only the first.
     pub log_store: Option<String>,
@@ -218,7 +218,7 @@ pub struct GossipServer {
     pub gossip_address: String,
     /// Version, such as `1.14.11`.
     pub version: String,
-    /// Its `bootstrap_expect`; `None` when it has none.
+    /// The server's `bootstrap_expect`; `None` if it is not set.
     pub expect: Option<u64>,
     /// It was started with `bootstrap`.
     pub bootstrap: bool,
@@ -274,7 +274,7 @@ pub struct AnonymousAccess {
     pub nodes: bool,
 }
 
-/// `/v1/operator/autopilot/configuration`.
+/// The response of `/v1/operator/autopilot/configuration`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct AutopilotConfig {
@@ -292,7 +292,7 @@ pub struct AutopilotConfig {
     pub redundancy_zone_tag: String,
 }
 
-/// `/v1/operator/autopilot/health`.
+/// The response of `/v1/operator/autopilot/health`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct AutopilotHealth {
@@ -326,7 +326,6 @@ pub struct RedundancyZones {
     pub zones: BTreeMap<String, RedundancyZone>,
 }
 
-/// One redundancy zone.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct RedundancyZone {
@@ -345,7 +344,7 @@ pub struct GossipKeys {
     /// `lan` or `wan`.
     pub pool: String,
     pub nodes: u64,
-    /// For each key, how many have it.
+    /// For each key, the number of nodes that have it.
     pub held_by: Vec<u64>,
     /// For each key that some use to encrypt, how many do; empty when not told (before 1.10).
     pub primary_of: Vec<u64>,

@@ -51,6 +51,6 @@ pub struct DiskWriter {
     pub program: String,
     /// One that it has open on that disk.
     pub file: String,
-    /// To all disks: the kernel does not count them apart.
+    /// The process's writes to all disks, because the kernel does not count them apart.
     pub bytes_per_second: u64,
 }

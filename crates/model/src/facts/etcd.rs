@@ -63,7 +63,7 @@ impl EtcdFacts {
         })
     }
 
-    /// The same with what the member list says of each, in its order; empty when the list could not be read.
+    /// The responding members with their entries in the member list, in its order; empty if the list could not be read.
     pub fn members_with_status<'a>(
         &'a self,
         common: &'a CommonFacts,
@@ -127,19 +127,19 @@ pub struct EtcdMember {
     /// Name in the membership, for findings.
     pub name: String,
     pub endpoint: String,
-    /// `Maintenance/Status`.
+    /// The response of `Maintenance/Status`.
     pub status: Observed<EtcdStatus>,
     /// Status a moment later: two readings show whether a lag shrinks.
     pub status_again: Observed<EtcdStatus>,
-    /// `/version`.
+    /// The response of `/version`.
     pub http_version: Observed<EtcdVersions>,
-    /// `/metrics`.
+    /// The response of `/metrics`.
     pub metrics: Observed<EtcdMetrics>,
     /// What changed in the metrics over a window; `Unknown` when there was nothing to compare with.
     pub window: Observed<EtcdWindow>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub longer_windows: Vec<LongerWindow<EtcdWindow>>,
-    /// `/debug/vars`.
+    /// The response of `/debug/vars`.
     pub vars: Observed<EtcdVars>,
     /// `/members` on the peer port.
     pub peer: Observed<EtcdPeerView>,
@@ -191,7 +191,7 @@ pub fn parse_alarm(error: &str) -> Option<(String, String)> {
     Some((id.map_or_else(String::new, |id| format!("{id:x}")), kind))
 }
 
-/// `/version`.
+/// The response of `/version`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct EtcdVersions {
@@ -246,10 +246,10 @@ pub struct EtcdMetrics {
     pub active_peers: BTreeMap<String, f64>,
     #[serde(skip)]
     pub has_leader: bool,
-    /// From each peer by its hex id, since start.
+    /// The bytes received from each peer since the start, by its hex id.
     #[serde(skip)]
     pub received_bytes: BTreeMap<String, f64>,
-    /// Of the connected members that gave no answer, those from which this leader has received messages since.
+    /// The connected members that gave no answer, but from which this leader has received messages since.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub heard_from: Option<BTreeSet<String>>,
 }
@@ -296,12 +296,12 @@ pub struct EtcdWindow {
 pub struct EtcdVars {
     /// The process's arguments, program first. Settings from a config file or the environment are not in it.
     pub cmdline: Vec<String>,
-    /// Its `ETCD_…` variables, by the flag that each one sets.
+    /// The server's `ETCD_…` variables, by the flag that each one sets.
     pub environment: Observed<BTreeMap<String, String>>,
-    /// Of a member on this machine.
+    /// Set for a member on this machine.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub memory: Option<ProcessMemory>,
-    /// Of a server on this machine that verifies its peers.
+    /// Set for a server on this machine that verifies its peers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub peer_files: Option<crate::facts::PeerFiles>,
     /// Raft's state on this member: `StateLeader`, `StateFollower`, `StateCandidate`, …
@@ -381,9 +381,9 @@ impl EtcdVars {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProcessMemory {
-    /// Without the pages of its database file, which the kernel can take back.
+    /// Excludes the pages of the database file, which the kernel can take back.
     pub used_bytes: u64,
-    /// That of its control group, or the memory of the machine if that is less.
+    /// The limit of the process's control group, or the memory of the machine if that is less.
     pub limit_bytes: u64,
 }
 

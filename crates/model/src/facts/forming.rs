@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct FormingCluster {
-    /// How many answer.
+    /// The number of servers that answer.
     pub answering: usize,
     /// For how many servers they wait, each number once; empty if none of them may start the election.
     pub expected: Vec<u64>,

@@ -46,7 +46,7 @@ impl Window {
         }
     }
 
-    /// As tables and JSON say it.
+    /// The label in tables and JSON.
     pub fn label(self) -> &'static str {
         match self {
             Window::SinceStart { .. } => "since start",

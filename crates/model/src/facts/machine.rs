@@ -8,7 +8,7 @@ use std::net::IpAddr;
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct MemberMachine {
-    /// Its ssh destination; `None` for the machine that looked.
+    /// The ssh destination; `None` for the machine that made the observation.
     pub ssh: Option<String>,
     /// Whether that login becomes root through sudo.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -17,7 +17,7 @@ pub struct MemberMachine {
     /// The client URL in its settings, where it was found on the machine that looked.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub endpoint: Option<String>,
-    /// Of its network interfaces; empty if they were not read.
+    /// The addresses of the machine's network interfaces; empty if they were not read.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub addresses: Vec<IpAddr>,
     /// `None` if no service is declared.
@@ -35,7 +35,7 @@ pub struct MemberMachine {
     /// Set if it is a pod or a container.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub container: Option<ContainerLook>,
-    /// By what lies beside its data.
+    /// The open run, according to the files beside the member's data.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub run: Option<super::OpenRun>,
     /// Whether the last run that has left its journal beside its data is a recovery. If that still holds the server, the data may be of
@@ -51,7 +51,7 @@ pub struct MemberMachine {
 #[serde(default)]
 pub struct ContainerLook {
     pub name: String,
-    /// With the words of Kubernetes, which are not yet escaped.
+    /// The text is the message of Kubernetes, which is not yet escaped.
     pub obstacle: Option<(PodObstacle, String)>,
     /// A command that shows its state and events.
     pub describe_command: String,
@@ -163,14 +163,14 @@ pub struct DiskState {
 pub struct LogReading {
     /// The one that counts most comes first.
     pub causes: Vec<LoggedCause>,
-    /// Its last lines of the level error, or worse.
+    /// The log's last lines of the level error, or worse.
     pub errors: Vec<String>,
     pub has_served: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LoggedCause {
-    /// In the catalogue of causes.
+    /// The id in the catalogue of causes.
     pub id: String,
     /// What its pattern took from the line.
     pub values: BTreeMap<String, String>,

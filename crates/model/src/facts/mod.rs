@@ -193,7 +193,7 @@ impl Facts {
         }
     }
 
-    /// From `start` to the end of this collection.
+    /// The time from `start` to the end of this collection.
     pub fn milliseconds_since(&self, start: Timestamp) -> f64 {
         self.taken_at.duration_since(start).as_secs_f64() * 1000.0 + self.duration_ms
     }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 #[serde(default)]
 pub struct OpenRun {
     pub id: String,
-    /// Such as `restart`.
+    /// The kind of work, such as `restart`.
     pub work: String,
     /// Whether it exchanges data, so that a member that is started by hand can begin a second cluster.
     pub is_recovery: bool,

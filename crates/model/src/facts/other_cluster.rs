@@ -7,9 +7,9 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ForeignServer {
-    /// Its client address, as the user has written it.
+    /// The server's client address, as the user has written it.
     pub endpoint: String,
-    /// Its name in the config file.
+    /// The server's name in the config file.
     pub name: Option<String>,
     /// Whether the config file has its address only as that of a former member.
     pub is_retired: bool,

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 pub struct PeerFiles {
     pub cert_file: String,
     pub ca_file: String,
-    /// Its own certificate first.
+    /// The server's own certificate comes first.
     pub chain: Observed<Vec<Certificate>>,
     pub authorities: Observed<Vec<Authority>>,
     /// Why the server could not start with these files.
@@ -20,7 +20,7 @@ pub struct PeerFiles {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Authority {
     pub subject: String,
-    /// Its key identifier in hex, if it has one.
+    /// The authority's key identifier in hex, if it has one.
     pub key: Option<String>,
     pub not_before: Timestamp,
 }

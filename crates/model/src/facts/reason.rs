@@ -81,7 +81,7 @@ struct Phrase {
     /// Where each part but the first begins in `text`.
     starts: Vec<usize>,
     kinds: Vec<ReasonKind>,
-    /// Of the error that it was made from. `text` has its words too, and only those are saved.
+    /// The advice of the error that the phrase was made from. `text` has its words too, and only those are saved.
     advice: Option<Advice>,
 }
 
@@ -141,13 +141,13 @@ impl Reason {
         self.with_kinds_of(&more)
     }
 
-    /// For a sentence that quotes or replaces another reason.
+    /// Adds the kinds of `cause`, for a sentence that quotes or replaces that reason.
     #[must_use]
     pub fn with_kinds_of(self, cause: &Reason) -> Reason {
         cause.0.kinds.iter().copied().fold(self, Reason::with_kind)
     }
 
-    /// The same reason for files that were read under another path.
+    /// Adapts the reason to files that were read under another path.
     #[must_use]
     pub fn replace_path(&self, read: &str, shown: &str) -> Reason {
         let parts = self.list_parts().map(|part| part.replace(read, shown));
@@ -179,7 +179,7 @@ impl Reason {
         (self.0.text.replacen(&fix, "", 1), self.0.advice.clone())
     }
 
-    /// For showing, and for the words of a server that the reason quotes.
+    /// Use the text only for display, and for the words of a server that the reason quotes.
     pub fn as_str(&self) -> &str {
         &self.0.text
     }
@@ -189,7 +189,7 @@ impl Reason {
         std::iter::once(&0).chain(&self.0.starts).map(|start| &self.0.text[*start..])
     }
 
-    /// The last part.
+    /// The last part of the reason.
     pub fn root_cause(&self) -> &str {
         self.list_endings().next_back().unwrap_or_default()
     }
@@ -205,7 +205,7 @@ impl fmt::Display for Reason {
     }
 }
 
-/// So a reason keeps its kinds on its way through an [`ErrorChain`].
+/// This lets a reason keep its kinds on its way through an [`ErrorChain`].
 impl std::error::Error for Reason {}
 
 impl From<String> for Reason {

@@ -34,7 +34,7 @@ pub struct StartFacts {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum StartMounts {
-    /// Also if it declares none. The platform mounts the volumes of a container.
+    /// No mount is missing, or the host declares no mounts. The platform mounts the volumes of a container.
     #[default]
     Complete,
     Missing {
@@ -60,7 +60,7 @@ pub enum StartTls {
     /// It is not known which files it reads, if any.
     #[default]
     Hidden,
-    /// Also if it reads none.
+    /// The TLS files are usable, or the server reads no TLS files.
     Usable,
     Unusable(TlsDefect),
     /// No defect was found, but this file could not be judged.
@@ -128,7 +128,7 @@ pub struct StartSettings {
     pub serves_alone: bool,
     /// Whether it makes a cluster of its own if it has no data.
     pub bootstraps_alone: bool,
-    /// Why the server rejects them.
+    /// Why the server rejects the settings.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refusal: Option<String>,
     /// Why they allow no start, whatever its data is. If possible, in the words of its own program.

@@ -15,7 +15,7 @@ pub enum TroubleKind {
     HostUnreachable,
     /// The member list has no address for it: it never started, or never reported one.
     NoAddress,
-    /// Its client address is unknown; it may be serving other clients.
+    /// The member's client address is unknown; it may be serving other clients.
     AddressUnknown,
     /// No answer to the connection attempt within the deadline.
     ConnectTimeout,
@@ -186,7 +186,7 @@ pub enum Reachability {
         /// Time from the first byte sent, connection included, in milliseconds.
         ms: f64,
     },
-    /// It was not.
+    /// The request was not answered.
     Failed(Trouble),
 }
 

@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 pub struct VaultFacts {
     /// One for each address that answered.
     pub servers: Vec<VaultServer>,
-    /// `sys/storage/raft/autopilot/configuration`.
+    /// The response of `sys/storage/raft/autopilot/configuration`.
     pub autopilot: Observed<AutopilotConfig>,
     /// `sys/storage/raft/autopilot/state`, which is some seconds old.
     pub health: Observed<AutopilotHealth>,
@@ -55,7 +55,7 @@ pub struct VaultServer {
     pub seal_services: Option<Observed<BTreeMap<String, bool>>>,
     /// Whether the heartbeats of a standby to the active server fail. Older versions do not report it.
     pub is_cut_off: bool,
-    /// Its last active server, which it still names when that is gone.
+    /// The last active server that this server knows. It still names that server when it is gone.
     pub leader: Option<VaultLeader>,
     pub committed_index: Option<u64>,
     pub applied_index: Option<u64>,
@@ -98,7 +98,7 @@ pub struct VaultSeal {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct VaultLeader {
-    /// Its `api_addr`, which can be a load balancer.
+    /// The leader's `api_addr`, which can be a load balancer.
     pub api_address: String,
     /// `HOST:PORT`, as in Raft's configuration.
     pub cluster_address: String,

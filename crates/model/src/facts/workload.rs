@@ -31,10 +31,10 @@ pub struct ServerContainer {
     pub storage: Observed<DataStorage>,
     /// When the claim with its data was created.
     pub volume_created_at: Option<Timestamp>,
-    /// Of a pod: whether Services send clients to it.
+    /// Whether Services send clients to the pod. Only pods have this.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub is_ready: Option<bool>,
-    /// Of a pod: how often the kubelet has started its server again.
+    /// How often the kubelet has restarted the server. Only pods have this.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub restarts: Option<u64>,
 }
@@ -44,7 +44,7 @@ pub struct ServerContainer {
 #[serde(rename_all = "kebab-case")]
 pub enum DataStorage {
     Memory,
-    /// On no volume.
+    /// The data is in the container itself, not on a volume.
     Container,
     /// `emptyDir`, or another volume that ends with its pod.
     PodVolume,
@@ -72,7 +72,7 @@ pub struct StatefulSet {
     /// The id that the cluster had then.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub filled_cluster: Option<String>,
-    /// Its number of replicas has not changed since then.
+    /// The number of replicas has not changed since this time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub scaled_at: Option<Timestamp>,
     /// `podManagementPolicy: OrderedReady`.
@@ -88,7 +88,7 @@ pub struct StatefulSet {
     pub probe_delay_s: Option<u64>,
     /// Whether its preStop hook removes the member from the cluster.
     pub removes_on_stop: Observed<bool>,
-    /// Those that select its pods.
+    /// The disruption budgets that select the StatefulSet's pods.
     pub budgets: Observed<Vec<DisruptionBudget>>,
     /// Why the claims were not read.
     pub unread_claims: Option<String>,
@@ -109,7 +109,7 @@ pub enum KnownChart {
     BitnamiZookeeper,
     HashicorpConsul,
     PulsarZookeeper,
-    /// In the facts of a later release.
+    /// A chart in the facts of a later release that this release does not know.
     #[serde(other)]
     Other,
 }
@@ -118,7 +118,7 @@ pub enum KnownChart {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum QuorumNeed {
-    /// Also if there is no probe.
+    /// The probe never needs a quorum, or there is no probe.
     Never,
     /// etcd answers nothing at its client port from its start until it has a leader.
     AfterRestart,
@@ -156,7 +156,7 @@ const ORDERED_CLAIMS: SignedDuration = SignedDuration::from_mins(15);
 #[derive(Debug, PartialEq)]
 pub struct NewVolumes<'a> {
     pub new: Vec<&'a ServerContainer>,
-    /// Those that had their claims before.
+    /// The containers that had their claims before.
     pub old: Vec<&'a ServerContainer>,
     pub created_at: Timestamp,
     /// False if a StatefulSet that was scaled up, or that starts its pods in order, looks the same.
@@ -164,7 +164,7 @@ pub struct NewVolumes<'a> {
 }
 
 impl NewVolumes<'_> {
-    /// For so long, a cluster that serves on them is in doubt.
+    /// A cluster that serves on new volumes is in doubt for this long.
     pub fn is_recent(&self, now: Timestamp) -> bool {
         now.duration_since(self.created_at) < SignedDuration::from_hours(24)
     }

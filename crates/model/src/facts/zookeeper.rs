@@ -56,11 +56,11 @@ pub struct ZookeeperMember {
     pub endpoint: String,
     /// Whether it answered with "not currently serving requests": it runs, and has no quorum or is synchronising.
     pub not_serving: bool,
-    /// The word `srvr`.
+    /// The response to the word `srvr`.
     pub srvr: Observed<ZookeeperSrvr>,
     /// The last transaction it has applied: epoch in the upper, counter in the lower 32 bits.
     pub zxid: Observed<u64>,
-    /// The same a moment earlier: two readings show whether a lag shrinks.
+    /// The zxid a moment earlier: two readings show whether a lag shrinks.
     pub zxid_before: Observed<u64>,
     /// `/zookeeper/config` as this server tells it, or its AdminServer.
     pub config: Observed<ZookeeperConfig>,
@@ -97,25 +97,25 @@ pub struct ZookeeperSnapshot {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct ZookeeperLocalFacts {
-    /// Its data directories, as far as this user may look at them.
+    /// The server's data directories, as far as this user may look at them.
     pub directories: Vec<ZookeeperDirectory>,
     /// Files beside the data directory that hold data or secrets and that every user of the machine can read: key stores, a
     /// `zoo.cfg` with passwords, one file of a log elsewhere.
     pub exposed: Vec<String>,
     /// Memory of its process that is swapped out, in bytes (`VmSwap`); `None` where the system does not tell.
     pub swapped_bytes: Option<u64>,
-    /// `-Xmx`.
+    /// The value of `-Xmx`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub max_heap_bytes: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub memory: Option<super::ProcessMemory>,
-    /// Its newest snapshot; `None` without one that may be read.
+    /// The server's newest snapshot; `None` if it has no snapshot that may be read.
     pub snapshot: Option<ZookeeperSnapshot>,
     /// What it will find when it is started again.
     pub start: ZookeeperStartFiles,
     /// Key stores that are PEM files, by the prefix of their settings: `ssl` for clients, `ssl.quorum`.
     pub stores: BTreeMap<String, ZookeeperKeyStore>,
-    /// Of a server on this machine that verifies its peers.
+    /// Set for a server on this machine that verifies its peers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub peer_files: Option<crate::facts::PeerFiles>,
     /// Its snapshots and logs, read completely; `None` where that was not asked for (`--deep`).
@@ -126,7 +126,7 @@ pub struct ZookeeperLocalFacts {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct ZookeeperStartFiles {
-    /// `zoo.cfg`.
+    /// The settings in `zoo.cfg`.
     pub file: BTreeMap<String, String>,
     /// The file that its `dynamicConfigFile` names; `None` where it names none, or that cannot be read.
     pub dynamic: Option<BTreeMap<String, String>>,
@@ -156,7 +156,7 @@ pub struct ZookeeperDirectory {
     pub key: String,
     /// Number of the device that holds it.
     pub device: u64,
-    /// Its room; who can read it is not looked at here.
+    /// The space of the directory. Its permissions are not examined here.
     pub room: DataDir,
 }
 
@@ -358,7 +358,7 @@ pub struct ZookeeperAdmin {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct ZookeeperClient {
-    /// Its address, without a port.
+    /// The client's address, without a port.
     pub address: String,
     /// How many connections are open from there.
     pub connections: u64,

@@ -413,7 +413,7 @@ fn find_member<'a>(facts: &'a CommonFacts, id: &str) -> Result<&'a Member, Chang
     }
 }
 
-/// The same rule by which `quorum::assess` counts.
+/// `quorum::assess_quorum` counts by the same rule.
 fn is_serving(member: &Member) -> bool {
     member.reachable && member.leader != Observed::Known(None)
 }

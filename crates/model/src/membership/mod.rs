@@ -100,7 +100,7 @@ pub struct VoterCounts {
 }
 
 impl VoterCounts {
-    /// Of a cluster as it stands.
+    /// Counts the voters of the cluster in its present state.
     pub fn from_facts(facts: &CommonFacts) -> VoterCounts {
         let quorum = quorum::assess_quorum(facts);
         VoterCounts {

@@ -54,12 +54,12 @@ impl BackendKind {
     }
 }
 
-/// For plans, labs and reports, which store the name.
+/// Plans, labs and reports store only the name of the system.
 pub fn find_profile(name: &str) -> Option<&'static Profile> {
     BackendKind::from_name(name).map(BackendKind::profile)
 }
 
-/// For the steps of a plan, which store only the server's program.
+/// The steps of a plan store only the server's program.
 pub fn find_program_profile(program: &str) -> Option<&'static Profile> {
     BackendKind::ALL.into_iter().map(BackendKind::profile).find(|profile| profile.program == program)
 }

@@ -4,15 +4,15 @@
 /// All that common code knows about a system. It has no default: a new system answers every question.
 #[derive(Debug)]
 pub struct Profile {
-    /// In config files and JSON.
+    /// The name in config files and JSON.
     pub name: &'static str,
-    /// In sentences.
+    /// The name in sentences.
     pub title: &'static str,
-    /// Of its targets, as in `zk://HOST`.
+    /// The URL scheme of the system's targets, as in `zk://HOST`.
     pub scheme: &'static str,
     /// What its server process runs. Plans store it.
     pub program: &'static str,
-    /// That of a fork with the same files and API.
+    /// The program of a fork with the same files and API.
     pub fork_program: Option<&'static str>,
     /// By which a source of a check is known to be about it, in lower case.
     pub source_words: &'static [&'static str],
@@ -77,7 +77,7 @@ pub struct MemberProfile {
     pub has_cluster_id: bool,
     /// Each server has a member list in its settings, and listens at the addresses of its own line.
     pub has_own_lists: bool,
-    /// Its member list has them. Otherwise they depend on where quorate runs.
+    /// The member list has the client URLs. Otherwise they depend on where quorate runs.
     pub lists_client_urls: bool,
     /// Autopilot does, and they join again by themselves.
     pub removes_dead_servers: bool,
@@ -93,7 +93,7 @@ pub struct MemberProfile {
     pub starts_sealed: bool,
 }
 
-/// Its data directory.
+/// The properties of a system's data directory.
 #[derive(Debug)]
 pub struct FileProfile {
     /// The part of a data directory that makes a server the member that it was.
@@ -113,7 +113,7 @@ pub struct FileProfile {
 pub struct BackupProfile {
     pub format: SnapshotFormat,
     pub feed: ChangeFeed,
-    /// As the source of a snapshot.
+    /// The leader is preferred as the source of a snapshot.
     pub prefers_leader: bool,
     /// A follower cannot save its own state.
     pub needs_leader: bool,
@@ -136,7 +136,7 @@ pub struct RecoveryProfile {
     pub election_s: u64,
 }
 
-/// Its parts of messages that all systems share.
+/// A system's own parts of the messages that all systems share.
 #[derive(Debug)]
 pub struct SystemWords {
     /// What the server of a removed member does, unless it stops for good.
@@ -169,7 +169,7 @@ pub enum Consensus {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ClientProtocol {
-    /// gRPC too.
+    /// HTTP, which includes gRPC.
     Http,
     /// Sessions and four-letter commands over TCP.
     Session,

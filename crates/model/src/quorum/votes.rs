@@ -132,7 +132,7 @@ mod tests {
         VoteRule::Groups(text.iter().map(group).collect())
     }
 
-    /// As in zookeeperHierarchicalQuorums.md, and one with groups of one.
+    /// The example of zookeeperHierarchicalQuorums.md, and a rule with groups of one server.
     #[test]
     fn groups_decide_instead_of_a_majority() {
         let rule = vote_groups(&[&[("1", 1), ("2", 1), ("3", 1)], &[("4", 1)], &[("5", 1)]]);

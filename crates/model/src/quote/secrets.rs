@@ -24,17 +24,17 @@ const HARMLESS_NAMES: &str = "level caller msg message error err logger module r
 /// Settings whose value is a path if it begins with `/`.
 const PATH_NAMES: &str = "path file filename dir home location socket url";
 
-/// Those of them whose value can also be a relative path.
+/// The settings in `PATH_NAMES` whose value can also be a relative path.
 const FILE_NAMES: &str = "file filename dir";
 
 /// How the names of ZooKeeper's numbered settings begin: its member list, and classes.
 const NUMBERED_SETTINGS: [&str; 4] = ["server.", "group.", "weight.", "authProvider."];
 
-/// Not even a number is kept of these.
+/// The value of a setting with one of these words is hidden even if it is a number.
 const SECRET_WORDS: [&str; 8] =
     ["token", "passw", "secret", "digest", "credential", "encrypt", "value", "apikey"];
 
-/// The same at the end of a name: they are also parts of harmless words. etcd's `--discovery` is a URL that ends in a token.
+/// These mark a secret only at the end of a name, as harmless words contain them. etcd's `--discovery` is a URL that ends in a token.
 const SECRET_ENDS: &str = "pin pwd pass login discovery";
 
 /// A URL among these can have a secret in its path.

@@ -60,7 +60,7 @@ pub struct StartScene<'a> {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum StartFault {
-    /// Its settings make it leave the others.
+    /// The member's settings make it leave the other members.
     ServesAlone,
     /// A file replaces its member list.
     ForcedMembers,

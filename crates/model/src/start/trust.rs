@@ -26,7 +26,7 @@ pub struct Distrust<'a> {
     pub kind: DistrustKind,
     pub peer: String,
     pub issuer: &'a str,
-    /// Of the side that refuses.
+    /// The CA file of the side that refuses.
     pub ca_file: &'a str,
 }
 

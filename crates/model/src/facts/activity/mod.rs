@@ -250,7 +250,7 @@ pub struct Client {
 }
 
 impl Client {
-    /// `10.0.0.7 (kube-apiserver)`.
+    /// A label such as `10.0.0.7 (kube-apiserver)`.
     pub fn label(&self) -> String {
         match &self.program {
             Some(program) => format!("{} ({program})", self.address),
@@ -434,7 +434,7 @@ impl Topic {
 impl Activity {
     /// Whether quorate itself was changing the cluster then.
     pub fn is_during_upkeep(&self, time: Timestamp) -> bool {
-        /// For the clocks of other machines.
+        /// Allows for the clocks of other machines.
         const MARGIN_SECONDS: i64 = 3;
         let is_before = |early: Timestamp, late| early.duration_since(late).as_secs() < MARGIN_SECONDS;
         self.upkeep.iter().any(|run| is_before(run.began_at, time) && is_before(time, run.ended_at))

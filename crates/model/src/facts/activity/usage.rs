@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// Of one member. The rarest are left out.
+/// The most kinds of requests for one member. The rarest are left out.
 const MAX_KINDS: usize = 40;
 
 /// A level that can rise and fall.
@@ -89,7 +89,7 @@ pub struct RequestTotals {
     pub timed: f64,
     pub seconds: f64,
     pub bytes: f64,
-    /// By error.
+    /// The failed requests, by error.
     pub failed: BTreeMap<String, f64>,
     pub is_detail: bool,
 }
@@ -105,7 +105,7 @@ pub struct Reading {
     pub counters: BTreeMap<Counter, f64>,
     /// Parts of the counters, by the mount or the limit that they are about.
     pub counter_parts: BTreeMap<(Counter, String), f64>,
-    /// With the peer, for a stage that is timed for each.
+    /// The key includes the peer for a stage that is timed for each peer.
     pub timers: BTreeMap<(Stage, Option<String>), TimerTotals>,
     /// What this server does not publish, and why.
     pub lacks: Option<(super::Topic, &'static str)>,
@@ -183,7 +183,7 @@ pub struct Sample {
 }
 
 impl RequestKind {
-    /// Of another member. The mean is that of the slower one.
+    /// Adds the requests of another member. The mean is that of the slower member.
     pub(super) fn add(&mut self, other: &RequestKind) {
         if other.failed_per_second > self.failed_per_second {
             self.error.clone_from(&other.error);
@@ -311,7 +311,7 @@ impl Usage {
         self.rates.get(&counter).copied()
     }
 
-    /// Of a stage that is not timed for each peer.
+    /// Finds the time of a stage that is not timed for each peer.
     pub fn find_stage(&self, stage: Stage) -> Option<&StageTime> {
         self.stages.iter().find(|own| own.stage == stage)
     }

@@ -31,7 +31,7 @@ pub struct ConsulLocalFacts {
 #[serde(default)]
 pub struct ConsulWalDir {
     pub segments: u64,
-    /// Those in which something was written.
+    /// The number of segments in which something was written.
     pub written: u64,
     /// Bytes that they take; each is allocated ahead.
     pub bytes: u64,
@@ -105,7 +105,7 @@ pub struct ConsulConfigFiles {
     /// Files with secrets that every user of the machine can read: private keys, and settings with keys or tokens.
     pub exposed: Vec<String>,
     pub pairs: Vec<TlsKeyPair>,
-    /// Of a server on this machine that verifies its peers.
+    /// Set for a server on this machine that verifies its peers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub peer_files: Option<crate::facts::PeerFiles>,
 }

@@ -13,7 +13,7 @@ pub enum Quota {
 }
 
 impl EtcdMember {
-    /// From Status where it is right (3.6.6 on), else from the metrics.
+    /// Takes the quota from Status where that is correct (3.6.6 and later), and otherwise from the metrics.
     pub fn quota(&self, status: &EtcdStatus) -> Observed<Quota> {
         let numbers: Vec<u32> = status.version.split('.').map_while(|number| number.parse().ok()).collect();
         let number = match status.quota.filter(|_| numbers >= vec![3, 6, 6]) {
@@ -27,7 +27,7 @@ impl EtcdMember {
 }
 
 impl Quota {
-    /// By the value of `--quota-backend-bytes`, which is 0 by default.
+    /// Interprets the value of `--quota-backend-bytes`, which is 0 by default.
     pub fn from_setting(bytes: f64) -> Quota {
         match bytes {
             negative if negative < 0.0 => Quota::Disabled,

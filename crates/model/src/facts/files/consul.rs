@@ -48,7 +48,7 @@ pub enum ConsulFilesKind {
 }
 
 impl ConsulFilesKind {
-    /// As people call it.
+    /// The name that users know.
     pub fn name(self) -> &'static str {
         match self {
             ConsulFilesKind::Archive => "Consul snapshot",
@@ -349,7 +349,7 @@ impl ConsulLogStore {
         ConsulLogStore::ALL.into_iter().find(|store| has_entry(store.entry_name()))
     }
 
-    /// As people call it.
+    /// The name that users know.
     pub fn name(self) -> &'static str {
         match self {
             ConsulLogStore::BoltDb => "BoltDB",
@@ -357,7 +357,7 @@ impl ConsulLogStore {
         }
     }
 
-    /// Its file or directory in `raft`.
+    /// The log store's file or directory in `raft`.
     pub fn entry_name(self) -> &'static str {
         match self {
             ConsulLogStore::BoltDb => "raft.db",

@@ -54,7 +54,7 @@ pub struct Landmarks {
     /// The state has every write up to here.
     pub position: u64,
     pub limits: SampleLimits,
-    /// Sorted.
+    /// The landmarks are sorted.
     pub marks: Vec<Landmark>,
     /// A few live keys with their names, by which a running cluster can be asked for them. No manifest has them.
     pub named: Vec<(Vec<u8>, Landmark)>,

@@ -116,7 +116,7 @@ pub enum ZookeeperFilesKind {
 }
 
 impl ZookeeperFilesKind {
-    /// In words.
+    /// The name that users know.
     pub fn name(self) -> &'static str {
         match self {
             ZookeeperFilesKind::DataDirectory => "ZooKeeper data directory",

@@ -4,7 +4,7 @@ use super::{REDACTED, compile};
 use regex::bytes::Regex;
 use std::sync::LazyLock;
 
-/// In each, the first group stays and the rest is a secret.
+/// In each pattern, the first group stays and the rest is a secret.
 static SECRETS: LazyLock<Option<Vec<Regex>>> = LazyLock::new(|| {
     [
         // A setting, a flag, a header or a parameter, also within escaped JSON.

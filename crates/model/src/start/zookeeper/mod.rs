@@ -23,7 +23,7 @@ pub enum NumberFile {
     #[default]
     Missing,
     Number(i64),
-    /// The first line.
+    /// Holds the first line, which is not a number.
     Invalid(String),
 }
 
