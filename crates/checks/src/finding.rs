@@ -142,14 +142,12 @@ impl Problem {
         }
     }
 
-    /// Adds a value.
     #[must_use]
     pub fn with_value(mut self, name: &'static str, value: impl Into<Value>) -> Self {
         self.values.push((name, value.into()));
         self
     }
 
-    /// Adds several values.
     #[must_use]
     pub fn with_values(mut self, values: Vec<(&'static str, Value)>) -> Self {
         self.values.extend(values);
@@ -280,12 +278,11 @@ impl Outcome {
         Outcome::Clear(Vec::new())
     }
 
-    /// Not decidable for the whole cluster.
+    /// The outcome of a check that cannot be decided for the whole cluster.
     pub fn unknown(missing: impl Into<Reason>, at_worst: Severity) -> Outcome {
         Outcome::Judged { problems: Vec::new(), gaps: vec![Gap::new(None, missing, at_worst)] }
     }
 
-    /// Adds a problem.
     pub fn with_problem(self, problem: Problem) -> Outcome {
         let (mut problems, gaps) = match self {
             Outcome::Judged { problems, gaps } => (problems, gaps),
@@ -352,9 +349,9 @@ impl Status {
 #[derive(Debug, Clone, PartialEq)]
 pub struct Waiver {
     pub check: String,
-    /// Only this cluster; any when `None`.
+    /// The waiver applies only to this cluster, or to any cluster if `None`.
     pub cluster: Option<String>,
-    /// Only this member; any when `None`.
+    /// The waiver applies only to this member, or to any member if `None`.
     pub member: Option<String>,
     /// Last day on which it holds.
     pub until: jiff::civil::Date,
@@ -373,7 +370,7 @@ pub struct Finding {
     pub basis: Option<Basis>,
     /// The sentence. Server-supplied text in it is not yet escaped.
     pub summary: String,
-    /// Why it is unknown; `summary` has the same words.
+    /// The reason why the result is unknown; `summary` has the same words.
     pub reason: Option<Reason>,
     /// The member's label, when it is about one.
     pub member: Option<String>,

@@ -5,10 +5,10 @@
 //! confirmation, `sh step` is a change that the later ones need, and the commands of any other block are typed by hand. The user supplies the values of placeholders,
 //! such as `{cluster}`.
 
-/// One page.
+/// One page of the runbook.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Page {
-    /// Its name: what findings call it, and its file without `.md`.
+    /// The name that findings use for the page. It is also the file name without `.md`.
     pub name: &'static str,
     pub text: &'static str,
 }
@@ -80,13 +80,13 @@ pages![
 /// How the commands of a block are run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum BlockKind {
-    /// At once: they change nothing.
+    /// The commands run at once, because they change nothing.
     Look,
-    /// After a confirmation.
+    /// The commands run after a confirmation.
     Change,
-    /// The same, but the runbook ends if it is skipped.
+    /// Like `Change`, but the runbook ends if the block is skipped.
     Step,
-    /// Not by quorate.
+    /// The operator runs the commands; quorate does not.
     ByHand,
 }
 
@@ -102,7 +102,7 @@ pub struct CommandBlock {
     /// The heading above it.
     pub under: String,
     pub kind: BlockKind,
-    /// Its commands, with continued lines joined and comments left out.
+    /// The block's commands, with continued lines joined and comments left out.
     pub commands: Vec<String>,
 }
 
@@ -117,19 +117,19 @@ impl Page {
         find_runbook(&format!("{system}-{topic}")).or_else(|| find_runbook(topic))
     }
 
-    /// Its first line, without the mark.
+    /// Returns the page's first line, without the heading mark.
     pub fn title(&self) -> &'static str {
         self.text.lines().next().unwrap_or_default().trim_start_matches("# ")
     }
 
-    /// Its first paragraph, on one line.
+    /// Returns the page's first paragraph, joined into one line.
     pub fn summary(&self) -> String {
         let body = self.text.lines().skip(1).skip_while(|line| line.trim().is_empty());
         let lines: Vec<&str> = body.take_while(|line| !line.trim().is_empty()).collect();
         lines.join(" ")
     }
 
-    /// Its fenced blocks, in order.
+    /// Returns the page's fenced blocks, in order.
     pub fn blocks(&self) -> Vec<CommandBlock> {
         let mut blocks: Vec<CommandBlock> = Vec::new();
         let mut under = "";

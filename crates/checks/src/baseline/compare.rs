@@ -162,7 +162,7 @@ pub fn compare_security(baseline: &Baseline, facts: &Facts) -> Comparison {
     found
 }
 
-/// Why its protection cannot be read; `None` if it can.
+/// Returns why the member's protection cannot be read, or `None` if it can.
 pub fn explain_unseen(member: &Member) -> Option<&'static str> {
     match member.trouble.as_ref().map(|trouble| trouble.kind) {
         _ if member.reachable => None,

@@ -106,7 +106,7 @@ fn sort_urls(urls: &[String]) -> Vec<String> {
     sorted
 }
 
-/// Those of the other systems depend on where quorate runs.
+/// Empty unless the members list their client URLs: in the other systems, the URLs depend on where quorate runs.
 fn list_client_urls(member: &Member, backend: BackendKind) -> Vec<String> {
     if backend.profile().members.lists_client_urls { sort_urls(&member.client_urls) } else { Vec::new() }
 }

@@ -86,7 +86,7 @@ pub(super) fn read_member_settings(member: &Member, native: &NativeFacts) -> Cur
     settings
 }
 
-/// One that is true decides, also beside one that is unknown.
+/// A single true value decides the result, even if another value is unknown.
 fn is_never<'a>(values: impl Iterator<Item = &'a Observed<bool>> + Clone) -> Observed<bool> {
     if values.clone().any(|value| value.known() == Some(&true)) {
         return Observed::Known(false);

@@ -14,7 +14,7 @@ pub struct Placeholders<'a> {
     pub config: Option<&'a str>,
 }
 
-/// Not yet escaped.
+/// The texts of the advice are not escaped yet.
 #[derive(Debug)]
 pub struct CauseAdvice {
     pub summary: String,

@@ -110,7 +110,7 @@ impl Catalogue {
         self.causes.iter().find(|cause| cause.id == id)
     }
 
-    /// In the order of the file.
+    /// Returns the meanings that match the text, in the order of the catalogue file.
     pub(super) fn classify(&self, text: &str) -> Result<Vec<Meaning>, BuiltInError> {
         let (set, meanings) = self.compiled.get_or_init(|| self.compile_patterns()).as_ref()?;
         // Most lines match nothing, and that is found much faster.

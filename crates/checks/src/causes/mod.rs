@@ -52,7 +52,7 @@ pub fn find_first_cause(backend: BackendKind, log: &LogReading) -> Option<(&'sta
 /// One server in a log.
 #[derive(Debug)]
 pub struct LoggedServer {
-    /// Its container, where the log names it.
+    /// The server's container, where the log names it.
     pub source: Option<String>,
     /// `None` if no line shows it.
     pub backend: Option<BackendKind>,
@@ -67,7 +67,7 @@ fn parse_lines(text: &[u8]) -> impl Iterator<Item = Result<Line, BuiltInError>> 
 /// How quorate's own probes have reached a server. The lines about them are left out.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ProbeRoute {
-    /// From a source port that ends with 77.
+    /// The probe comes from a source port that ends with 77.
     Direct,
     /// From the loopback of its pod, with any port. No peer comes from there.
     PortForward,

@@ -22,7 +22,7 @@ const LATE_LINES: usize = 2;
 /// More than any cluster has.
 const MAX_PEERS: usize = 64;
 
-/// Of a line, or a value from it, that is kept as evidence.
+/// The size limit of a line, or of a value from it, that is kept as evidence.
 const LINE_BYTES: usize = 600;
 const VALUE_BYTES: usize = 200;
 
@@ -32,7 +32,7 @@ struct Hit {
     position: usize,
     pattern: usize,
     text: String,
-    /// Its cause is over when that peer connects.
+    /// The cause of the hit is over when this peer connects.
     peer: Option<String>,
     /// How many lines of its cause the run has.
     count: usize,

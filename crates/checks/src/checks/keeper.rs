@@ -4,7 +4,7 @@ use crate::facts::Facts;
 use crate::finding::{Check, Fix, Outcome, Problem, Severity, Tally};
 use crate::policy::Policy;
 
-/// Its member list is not read, so the number of voters is not judged.
+/// The checks that apply to Keeper. Its member list is not read, so the number of voters is not judged.
 const APPLICABLE: [&str; 7] = [
     "leader-agreement",
     "linearizable-read",

@@ -35,7 +35,7 @@ pub(super) fn judge_longer_windows(
     }
 }
 
-/// Of the member that has this problem.
+/// Returns the worst severity among the problems of the member that `like` is about.
 fn find_worst(outcome: &Outcome, like: &Problem) -> Severity {
     let Outcome::Judged { problems, .. } = outcome else { return Severity::Info };
     problems

@@ -101,7 +101,6 @@ fn is_listed_as_voter(facts: &CommonFacts, id: &str) -> bool {
     listed.peek().is_some() && listed.all(|member| member.voter)
 }
 
-/// Every check.
 pub fn catalogue() -> impl Iterator<Item = &'static Check> {
     FAMILIES.iter().flat_map(|family| family.iter().copied())
 }

@@ -81,7 +81,7 @@ fn is_gone(facts: &CommonFacts, url: &str) -> bool {
     !list_machines(facts).any(|machine| machine.addresses.contains(&ip))
 }
 
-/// Its old peer addresses, and where it is now.
+/// Returns the voter's old peer addresses and its current address.
 fn find_addresses(facts: &CommonFacts, voter: &Member) -> Option<(Vec<String>, String)> {
     let listed = voter.peer_urls.first().filter(|_| voter.peer_urls.iter().all(|url| is_gone(facts, url)));
     if let Some(own) = &voter.own_peer_url {

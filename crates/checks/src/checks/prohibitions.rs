@@ -65,7 +65,7 @@ impl Prohibitions {
         prohibitions
     }
 
-    /// Why this member may not come back from a restart.
+    /// Returns the problems that may keep this member from coming back after a restart.
     pub(super) fn against_restart(
         &self,
         member: &Member,
@@ -93,7 +93,7 @@ impl Prohibitions {
         self.problems.iter().filter(|found| found.prohibits(&Prohibition::AnyStop))
     }
 
-    /// Why these members cannot be counted on in an election.
+    /// Returns the problems that make these voters unreliable in an election.
     pub(super) fn against_election(&self, voters: &[&Member]) -> Vec<&ProhibitingProblem> {
         self.problems.iter().filter(|found| voters.iter().any(|voter| found.cuts_off(voter))).collect()
     }

@@ -34,7 +34,7 @@ const VALID_WITHOUT_QUORUM: [&str; 26] = [
     "unstarted-member",
 ];
 
-/// Of those that are valid, the ones that can wait. Where a voter never started, the finding is critical and keeps its remedy.
+/// The remedies that are valid without a quorum, but can wait. Where a voter never started, the finding is critical and keeps its remedy.
 const FOR_LATER: [&str; 5] =
     ["data-dir-permissions", "encryption-at-rest", "gossip-encryption", "open-acls", "unstarted-member"];
 

@@ -11,7 +11,7 @@ const WAIT_FOR_RESTART: &str = "A restart is running, and starts each member tha
 pub struct RunAdvice {
     /// A member that a recovery has stopped would serve old data beside the new, so no other fix is safe.
     of_recovery: Option<Advice>,
-    /// For the one member that upkeep has stopped.
+    /// The advice for the one member that upkeep has stopped.
     of_upkeep: Option<Advice>,
 }
 

@@ -30,7 +30,7 @@ const STARTED_ALONE: Fix = Fix::changing_members(
     What clients write there is missing here. `quorate member replace {started_alone}` says how to stop that server, and then gives it new data.",
 );
 
-/// Their usual advice takes this cluster for the right one.
+/// The usual advice of these checks assumes that this cluster is the right one.
 const ABOUT_THE_MEMBER: [&str; 7] = [
     "split-brain",
     "start-failure",

@@ -46,7 +46,7 @@ impl Selection {
     }
 }
 
-/// One or both.
+/// A check belongs to one of the two groups, or to both.
 pub fn list_groups(check: &Check) -> &'static [&'static str] {
     match find_concern(check) {
         Concern::Hardening => &[SECURITY],

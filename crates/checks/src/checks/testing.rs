@@ -351,7 +351,6 @@ impl TestFacts {
         self.etcd_facts_mut().members.iter_mut().find(|m| m.name == name).expect("a member of that name")
     }
 
-    /// All etcd facts.
     pub fn etcd_facts_mut(&mut self) -> &mut EtcdFacts {
         self.0.native.etcd_mut().expect("facts of etcd")
     }

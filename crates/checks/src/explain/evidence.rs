@@ -38,7 +38,7 @@ pub struct FailedCheck {
     pub check: &'static str,
     pub severity: Severity,
     pub member: Option<String>,
-    /// Without a quoted line of a log.
+    /// The summary, without any quoted log line.
     pub summary: String,
     pub remedy: Option<Advice>,
     /// The check whose fix does the work of this one.
@@ -255,7 +255,7 @@ impl<'a> Evidence<'a> {
         self.activity.find_highest(|usage| usage.gauge(gauge))
     }
 
-    /// Of all members together.
+    /// Returns the sum of the counter's rates over all members.
     pub(super) fn sum_rates(&self, counter: Counter) -> f64 {
         self.activity
             .list_usages()

@@ -30,7 +30,7 @@ pub fn explain_cluster(
     Some(find_answer(Evidence { facts: Some(facts), failed, symptom, ..evidence }))
 }
 
-/// For logs alone. What goes on until their last line counts as going on.
+/// Explains a history from logs alone. A problem that lasts until their last line counts as ongoing.
 pub fn explain_logs(backend: BackendKind, history: &History) -> Answer {
     let activity = Activity {
         began_at: history.members.iter().filter_map(|log| log.last).max().unwrap_or_default(),

@@ -88,7 +88,7 @@ pub(super) fn choose_explanations(candidates: Vec<Explanation>, evidence: &Evide
     }
 }
 
-/// Of equals, the first.
+/// Among equally good candidates, the first one wins.
 fn find_best(
     candidates: &[Explanation],
     left: &BTreeMap<HarmKind, f64>,

@@ -13,7 +13,7 @@ use jiff::Timestamp;
 /// it asks the same question everywhere.
 #[derive(Debug, Clone, Copy)]
 pub enum Rule {
-    /// For any backend.
+    /// A rule for any backend.
     Common {
         judge: fn(&CommonFacts, &Policy, Timestamp) -> Outcome,
         remedy: Remedy,
@@ -44,17 +44,17 @@ pub enum Rule {
         judge: fn(&EtcdDatabase, &EtcdFiles, &Policy) -> Outcome,
         remedy: Fix,
     },
-    /// For files of ZooKeeper instead of a running ensemble.
+    /// A rule for files of ZooKeeper instead of a running ensemble.
     ZookeeperFile {
         judge: fn(&ZookeeperFiles, &Policy) -> Outcome,
         remedy: Fix,
     },
-    /// For a Consul snapshot instead of running servers.
+    /// A rule for a Consul snapshot instead of running servers.
     ConsulFile {
         judge: fn(&ConsulFiles, &Policy) -> Outcome,
         remedy: Fix,
     },
-    /// For a snapshot or a data directory of Vault.
+    /// A rule for a snapshot or a data directory of Vault.
     VaultFile {
         judge: fn(&VaultFiles, &Policy) -> Outcome,
         remedy: Fix,
@@ -153,7 +153,7 @@ pub struct Check {
     pub family: Family,
     /// The question it answers, with a question mark.
     pub question: &'static str,
-    /// Why it matters: one or two sentences.
+    /// Why the check matters: one or two sentences.
     pub why: &'static str,
     /// Topic of the page under `runbooks/` that a finding names, such as `replace-member`; the family's when `None`.
     pub runbook: Option<&'static str>,

@@ -17,7 +17,7 @@ pub struct Fix {
 }
 
 impl Fix {
-    /// For a fix that is safe while voters are missing.
+    /// Creates a fix that is safe while voters are missing.
     pub const fn new(text: &'static str) -> Fix {
         Fix { text, changes_members: false, refers_to: None, only_waits: false }
     }
@@ -50,7 +50,7 @@ impl Fix {
     }
 }
 
-/// For a fix that names no values.
+/// Converts a fix that names no values.
 impl From<Fix> for Advice {
     fn from(fix: Fix) -> Advice {
         fix.text.into()

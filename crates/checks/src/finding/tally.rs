@@ -145,8 +145,7 @@ impl Tally {
         self.evidence.push((name, value.into()));
     }
 
-    /// Of several members, keeps the values of the one nearest to a problem (greatest `closeness`), to show when no
-    /// problem is found.
+    /// Keeps the values of the member that is nearest to a problem (greatest `closeness`), to show when no problem is found.
     pub fn keep_nearest(&mut self, closeness: f64, values: Vec<(&'static str, Value)>) {
         if self.nearest.as_ref().is_none_or(|(kept, _)| closeness > *kept) {
             self.nearest = Some((closeness, values));

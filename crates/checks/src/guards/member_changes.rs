@@ -10,7 +10,7 @@ use crate::policy::Policy;
 /// A finding that forbids a change.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ForbiddingFinding {
-    /// As a lower-case phrase.
+    /// The reason, as a lower-case phrase.
     pub why: String,
     pub instead: Advice,
 }

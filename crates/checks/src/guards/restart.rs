@@ -25,7 +25,7 @@ pub enum RestartObstacle {
     Binding(String),
 }
 
-/// As `check --before-restart`. The quorum is judged whatever is skipped.
+/// Applies the same rules as `check --before-restart`. The quorum is judged whatever is skipped.
 pub fn find_restart_obstacle(
     facts: &Facts,
     member: &str,

@@ -48,7 +48,7 @@ pub(super) struct Vacancy<'a> {
 }
 
 impl<'a> Vacancy<'a> {
-    /// From the election before to the end of the log.
+    /// Returns the member's events from the previous election to the end of the log.
     fn list_since(&self, member: &'a Member) -> &'a [Event] {
         &member.events[member.events.partition_point(|event| Some(event.time) <= self.since)..]
     }

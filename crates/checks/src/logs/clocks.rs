@@ -15,7 +15,7 @@ pub(super) const ZONE_STEP_SECONDS: f64 = 900.0;
 /// What a member learns within this time of its start can have happened long before.
 const START_SECONDS: f64 = 5.0;
 
-/// Of each member.
+/// Only this many of each member's latest elections are compared.
 const COMPARED_ELECTIONS: usize = 32;
 
 struct Report {

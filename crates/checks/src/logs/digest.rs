@@ -41,7 +41,7 @@ const MESSAGE_BYTES: usize = 4 << 10;
 /// What one log has of one server.
 #[derive(Debug, Default)]
 pub struct LogDigest {
-    /// Its container, where the log names it.
+    /// The server's container, where the log names it.
     pub source: Option<String>,
     pub(super) lines: u64,
     /// The earliest and the latest time: a pasted log can be out of order.
@@ -336,7 +336,7 @@ fn rate_line(line: &Line, rules: &Rules) -> Option<Level> {
 /// Takes a log in pieces of any size.
 pub struct LogReader {
     rules: &'static Rules,
-    /// For times without a year.
+    /// The current time, which completes log times that have no year.
     now: Timestamp,
     splitter: LineSplitter,
     digests: BTreeMap<Option<String>, LogDigest>,

@@ -4,7 +4,7 @@ use crate::facts::history::EventKind;
 use jiff::{SignedDuration, Timestamp};
 use std::collections::{BTreeMap, VecDeque};
 
-/// Of each kind in one log. Older ones make room.
+/// The limit for each kind of event in one log. Older events are dropped to make room.
 const MAX_EVENTS: usize = 1024;
 
 /// Servers report one occurrence several times within this time, such as once for each peer.
@@ -14,7 +14,7 @@ const REPETITION: SignedDuration = SignedDuration::from_secs(1);
 pub(super) struct Event {
     pub(super) kind: EventKind,
     pub(super) time: Timestamp,
-    /// As the log names it.
+    /// The peer, as the log names it.
     pub(super) peer: Option<String>,
     pub(super) term: Option<u64>,
     /// The event lasted so long, and ended at `time`.
@@ -24,7 +24,7 @@ pub(super) struct Event {
 }
 
 impl Event {
-    /// In seconds. Positive if the event is later.
+    /// Returns the seconds from `moment` to the event: positive if the event is later.
     pub(super) fn seconds_after(&self, moment: Timestamp) -> f64 {
         self.time.duration_since(moment).as_secs_f64()
     }

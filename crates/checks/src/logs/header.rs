@@ -19,7 +19,7 @@ pub(super) fn parse_level(word: &[u8]) -> Option<Level> {
     }
 }
 
-/// Of capnslog and klog.
+/// Parses the level letter of capnslog and klog.
 fn parse_level_letter(letter: u8) -> Option<Level> {
     match letter {
         b'I' | b'N' | b'D' | b'T' => Some(Level::Info),
@@ -34,7 +34,7 @@ fn parse_level_letter(letter: u8) -> Option<Level> {
 pub(super) struct Header {
     pub(super) time: Option<WrittenTime>,
     pub(super) level: Option<Level>,
-    /// In bytes. The message begins after an ASCII character.
+    /// The length of the header in bytes. The message begins after an ASCII character.
     pub(super) length: usize,
 }
 
@@ -84,7 +84,7 @@ fn skip_clock(text: &[u8]) -> &[u8] {
         .map_or(text, |(_, rest)| rest)
 }
 
-/// Of syslog, where the program has no process id.
+/// Skips the host and the program of a syslog line in which the program has no process id.
 fn skip_host_and_program(text: &[u8]) -> &[u8] {
     let mut words = text.trim_ascii_start().splitn(3, |byte| *byte == b' ').skip(1);
     words.next().filter(|program| program.ends_with(b":")).and(words.next()).unwrap_or(text)

@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// A digest, and where it comes from.
 #[derive(Debug)]
 pub struct LabelledDigest {
-    /// The same for the rotated files of one log. It names the member if the log does not.
+    /// The rotated files of one log share this label. It names the member if the log does not.
     pub label: String,
     pub digest: LogDigest,
 }
@@ -28,14 +28,14 @@ pub(super) struct Member {
     pub(super) last: Option<Timestamp>,
     /// What was added to its times.
     pub(super) shift: SignedDuration,
-    /// In the order of time.
+    /// The member's events, sorted by time.
     pub(super) events: Vec<Event>,
     pub(super) incomplete_until: Option<Timestamp>,
     pub(super) groups: BTreeMap<Vec<u8>, Group>,
     pub(super) ungrouped: u64,
     pub(super) notices: BTreeMap<Vec<u8>, Group>,
     pub(super) signs: Vec<Sign>,
-    /// In milliseconds.
+    /// The time of each wait, and its length in milliseconds.
     pub(super) waits: Vec<(Timestamp, f64)>,
     /// It is the log of several members, and so has no events.
     pub(super) is_mixed: bool,

@@ -7,12 +7,12 @@ use crate::facts::history::Level;
 use jiff::Timestamp;
 use std::collections::HashMap;
 
-/// Of one log. When there are more, the less important half is only counted.
+/// The limit of message groups in one log. When there are more, the less important half is only counted.
 const MAX_GROUPS: usize = 1024;
 
 const MAX_ADDRESSES: usize = 16;
 
-/// Of the example of a group.
+/// The size limit of a group's example.
 const EXAMPLE_BYTES: usize = 1024;
 
 /// One warning or error, with the exceptions of its stack trace.

@@ -11,7 +11,7 @@ use std::collections::VecDeque;
 
 /// The time since `since` is divided into so many parts, each with its longest wait.
 const WAIT_PARTS: i64 = 240;
-/// Of the lines of one reader that are kept. Older ones make room.
+/// The size limit of the lines that one reader keeps. Older lines are dropped to make room.
 const KEPT_BYTES: usize = 16 << 20;
 /// Shorter ids can mean something else in a message.
 pub(super) const LEAST_ID_BYTES: usize = 12;
@@ -21,7 +21,7 @@ pub(super) const LEAST_ID_BYTES: usize = 12;
 pub struct RecentPast {
     /// Earlier lines still explain later elections.
     pub since: Timestamp,
-    /// Of the server's machine, for times without a zone.
+    /// The UTC offset of the server's machine, for times without a zone.
     pub utc_offset: SignedDuration,
 }
 
@@ -88,7 +88,7 @@ fn list_ids(member: &Member) -> impl Iterator<Item = &String> {
     std::iter::once(&member.id).chain(member.peer_urls.first()).filter(|id| !id.is_empty())
 }
 
-/// Also a member whose log is missing gets its name.
+/// A member gets its name even if its log is missing.
 fn name_member(history: &mut History, member: &Member) {
     let name = member.label();
     let in_elections = history

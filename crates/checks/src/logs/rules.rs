@@ -102,7 +102,7 @@ pub(super) struct Rules {
     pub(super) informative: Regex,
     pub(super) routine: Regex,
     pub(super) notable: Regex,
-    /// For a line without a level.
+    /// The pattern that marks a failure in a line without a level.
     pub(super) failure: Regex,
     pub(super) crash: Regex,
     /// The first line of a Java exception, or of its cause.
@@ -202,7 +202,7 @@ impl Rules {
         })
     }
 
-    /// Indexes of `signs`.
+    /// Returns the indexes in `signs` of the patterns that match.
     pub(super) fn match_signs(&self, text: &str) -> Vec<usize> {
         match self.sign_patterns.is_match(text.as_bytes()) {
             true => self.sign_patterns.matches(text.as_bytes()).into_iter().collect(),

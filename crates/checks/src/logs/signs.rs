@@ -4,7 +4,7 @@ use crate::facts::history::{Sign, SignKind};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
 
-/// Of one kind in one log. Lines about further subjects count without one.
+/// The limit of subjects for one kind of sign in one log. Lines about further subjects count without one.
 const MAX_SUBJECTS: usize = 16;
 const MAX_SERIES: usize = 64;
 const MAX_SUBJECT_BYTES: usize = 120;

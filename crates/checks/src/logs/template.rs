@@ -41,7 +41,7 @@ fn find_closing_quote(text: &[u8]) -> Option<usize> {
 const ENDS_WORD: u8 = 1;
 const IS_VARIABLE: u8 = 2;
 
-/// By byte. Without a table, masking takes a quarter of the time that a log needs.
+/// The class of each byte. Without a table, masking takes a quarter of the time that a log needs.
 const CLASSES: [u8; 256] = {
     let mut classes = [0; 256];
     let mut byte = 0;

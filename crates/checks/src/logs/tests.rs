@@ -349,7 +349,7 @@ fn a_slow_entry_script_is_not_an_earlier_run() {
     assert_eq!(history.events.iter().map(|event| event.after_silent_end).collect::<Vec<_>>(), [false]);
 }
 
-/// Of Consul: b wins at second 101, after a has led. `missed` says whether b has waited for a heartbeat.
+/// Returns the cause of a Consul election that b wins at second 101, after a has led. `missed` says whether b has waited for a heartbeat.
 fn blame_consul(missed: bool, lines_of_a: &[(f64, &str)]) -> ElectionCause {
     let timeout = (
         100.9,

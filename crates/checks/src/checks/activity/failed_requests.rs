@@ -12,7 +12,7 @@ const FAILED_WARN: Threshold = Threshold {
 /// Fewer can be the mistakes of a person.
 const LEAST_FAILURES: u64 = 5;
 
-/// By gRPC's status.
+/// The remedy for each gRPC status.
 const REMEDIES: [(&str, Fix); 5] = [
     (
         "Unauthenticated",

@@ -71,7 +71,7 @@ fn describe_attempts(member: &MemberActivity, peer: &str) -> Option<Problem> {
     Some(problem.with_value("address", link.address.as_str()).with_value("result", result))
 }
 
-/// Only etcd measures it for each pair. The median counts, because the first one is taken during a start.
+/// Only etcd measures the round trip for each pair. The median counts, because the first sample is taken during a start.
 fn describe_round_trip(facts: &Facts, member: &str, peer: &str) -> Option<Problem> {
     let find = |name: &str| facts.native.etcd()?.members.iter().find(|native| native.label() == name);
     let native = find(member)?;

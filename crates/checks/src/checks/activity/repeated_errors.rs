@@ -8,7 +8,7 @@ use crate::logs::abridge_message;
 use crate::policy::Policy;
 use jiff::{SignedDuration, Timestamp};
 
-/// Of one member.
+/// One member must have logged the message at least this often.
 const LEAST_MESSAGES: u64 = 4;
 /// Clients and agents try again within this time.
 const RETRY: SignedDuration = SignedDuration::from_secs(40);

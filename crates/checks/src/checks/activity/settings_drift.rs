@@ -93,7 +93,7 @@ fn is_individual(name: &str) -> bool {
 
 type Settings = BTreeMap<String, String>;
 
-/// Only of members whose settings were read in the same way.
+/// Lists only the members whose settings were read in the same way.
 fn list_settings(facts: &Facts, activity: &Activity) -> Vec<(String, Settings)> {
     match &facts.native {
         NativeFacts::Etcd(etcd) => {

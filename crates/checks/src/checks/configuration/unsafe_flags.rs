@@ -80,7 +80,7 @@ const LEAVE_V2: Fix = Fix::changing_members(
                         upgrade-gate`.",
 );
 
-/// Only flags that were given: a default is never a finding.
+/// These rules apply only to flags that were given: a default is never a finding.
 const UNSAFE_FLAGS: &[UnsafeFlag] = &[
     UnsafeFlag {
         spoils_restart: true,
@@ -203,7 +203,7 @@ impl UnsafeValue {
     }
 }
 
-/// Go's `strconv.ParseBool`.
+/// Accepts the values that Go's `strconv.ParseBool` reads as true.
 fn is_true(value: &str) -> bool {
     matches!(value, "1" | "t" | "T" | "true" | "TRUE" | "True")
 }

@@ -50,7 +50,7 @@ fn judge(etcd: &EtcdFacts, common: &CommonFacts, _: &Policy) -> Outcome {
         for error in &status.errors {
             match parse_alarm(error) {
                 Some(alarm) => alarms.entry(alarm).or_default().push(member.label()),
-                // leader-agreement reports this.
+                // The check `leader-agreement` reports this error.
                 None if error.contains(NO_LEADER) => {}
                 None => _ = other.insert(error),
             }

@@ -138,7 +138,7 @@ mod tests {
         assert_problems(&CHECK, &sample, &[]);
         sample.zookeeper_local_mut("n2").directories[1].room.free_bytes = 1 << 30;
         assert_problems(&CHECK, &sample, &[Severity::Critical]);
-        // On the data's disk it is the data's finding.
+        // If the log is on the data disk, the finding about the data covers it.
         sample.zookeeper_local_mut("n2").directories[1].device = 1;
         assert_problems(&CHECK, &sample, &[]);
     }

@@ -31,8 +31,8 @@ const SPREAD_WARN: Threshold = Threshold {
 /// Below it a few pages are a large ratio.
 const SPREAD_MIN_SIZE: u64 = 100 << 20;
 
-/// For a server whose log is unusable. Remove it from raft first: a voter without its log can elect a leader that
-/// lacks committed entries.
+/// The fix for a server whose log is unusable. Remove it from raft first: a voter without its log can elect a leader that lacks committed
+/// entries.
 const RECREATE_LOG: Fix = Fix::changing_members(
     "Stop this server and remove it from raft: `consul operator raft remove-peer -id ID` (a voter \
                     without its log must not vote). Move its whole raft directory away, not only part of it, and \

@@ -57,7 +57,7 @@ const BITNAMI_ETCD: Values = &[
     ),
 ];
 
-/// Chart 13.8.
+/// The values of chart version 13.8.
 const BITNAMI_ZOOKEEPER: Values = &[
     (&["client-tls"], "tls.client.enabled opens the TLS port; the plain port stays open"),
     (&["client-cert-auth"], "set tls.client.auth=need; it applies only to the TLS port"),
@@ -78,7 +78,7 @@ const BITNAMI_ZOOKEEPER: Values = &[
     ),
 ];
 
-/// consul-k8s 2.0.
+/// The values of the chart consul-k8s 2.0.
 const CONSUL: Values = &[
     (
         &["client-tls", "peer-tls", "grpc-tls"],
@@ -107,7 +107,7 @@ const CONSUL: Values = &[
     (VERSIONS, "the value is server.image"),
 ];
 
-/// Chart 4.7.
+/// The values of chart version 4.7.
 const PULSAR: Values = &[
     (
         &["client-tls", "client-cert-auth"],
@@ -130,7 +130,7 @@ const PULSAR: Values = &[
     (VERSIONS, "the value is images.zookeeper.tag, a version of Pulsar"),
 ];
 
-/// Its name, the prefix of its values, and the values.
+/// Returns the chart's name, the prefix of its values, and the values.
 fn describe_chart(chart: KnownChart) -> (&'static str, &'static str, [Values; 2]) {
     match chart {
         KnownChart::BitnamiEtcd => ("Bitnami's etcd chart", "", [BITNAMI_ETCD, BITNAMI]),

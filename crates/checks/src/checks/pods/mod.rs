@@ -42,7 +42,7 @@ fn judge_set(facts: &CommonFacts, judge: impl FnOnce(&Workload, &StatefulSet) ->
     }
 }
 
-/// The same for what matters only with peers.
+/// Like `judge_set`, for checks that apply only if there is more than one pod.
 fn judge_replicas(facts: &CommonFacts, judge: impl FnOnce(&Workload, &StatefulSet) -> Outcome) -> Outcome {
     judge_set(facts, |workload, set| match workload.containers.len() {
         1 => Outcome::NotApplicable("there is one pod: see single-voter".into()),

@@ -269,7 +269,7 @@ fn judge_silent_member(facts: &Facts, member: &Member, quorum: &Quorum, policy: 
 struct OtherVoters<'a> {
     /// Up to date, and following the leader if there is one. What peers report of a voter does not count: it is some seconds old.
     in_step: Vec<&'a Member>,
-    /// Too far behind.
+    /// The voters that are too far behind.
     late: Vec<&'a Member>,
 }
 

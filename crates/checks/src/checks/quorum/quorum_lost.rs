@@ -85,7 +85,7 @@ const NOTHING_TO_RECOVER: Fix =
 /// What to do about a lost quorum.
 struct LossRemedy {
     start: Fix,
-    /// The same where voters that only this machine cannot reach may be serving.
+    /// Replaces `start` where voters that only this machine cannot reach may be serving.
     log_in_first: Fix,
 }
 
@@ -163,7 +163,7 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     Outcome::from_problem(loss_without_cause(facts, quorum, &remedy))
 }
 
-/// For a quorum that is not lost. Where the host of a stopped voter answers, it is less likely this machine that is cut off.
+/// Judges a quorum that is not lost. Where the host of a stopped voter answers, it is less likely this machine that is cut off.
 fn judge_quorum(facts: &CommonFacts, quorum: Quorum) -> Outcome {
     let is_stopped = |name: &String| {
         let activity = facts.machines.get(name).and_then(|machine| machine.known()?.activity.known());

@@ -141,7 +141,7 @@ fn describe_failed_services(services: &BTreeMap<String, bool>) -> Option<Problem
     Some(problem.with_value("services", failed).with_remedy(REPAIR_SERVICE))
 }
 
-/// For a server that is not initialized. `None` if the others can give it their data.
+/// Returns the fix for a server that is not initialized, or `None` if the other servers can give it their data.
 pub(super) fn advise_without_data(facts: &CommonFacts) -> Option<Fix> {
     let is_empty = |server: &Member| server.role == Role::Uninitialized;
     match find_data_loss(facts) {

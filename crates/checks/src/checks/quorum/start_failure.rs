@@ -47,7 +47,7 @@ const MAY_NEED_RECOVERY: Fix = Fix::changing_members(
     "If too few other voters can start: `quorate recover run` shows the plan and asks first.",
 );
 
-/// In the evidence of a member that must not start.
+/// This key is in the evidence of a member that must not start.
 const UNSAFE_START: &str = "unsafe_start";
 
 /// A longer command of the user would fill the screen.
@@ -164,7 +164,7 @@ fn describe(
     let is_uninitialized =
         facts.members.iter().any(|member| member.name == name && member.role == Role::Uninitialized);
     if is_uninitialized && found.id == "join-peer-sealed" {
-        // Its log cannot tell a peer that is sealed from one that has no data either.
+        // The server's log cannot tell a peer that is sealed from one that has no data either.
         if let Some(fix) = super::seal::advise_without_data(facts) {
             found.fix = fix.into();
         }
@@ -355,7 +355,7 @@ fn describe_stop(machine: &MemberMachine) -> String {
     }
 }
 
-/// Only the other members can give it new data.
+/// Only the other members can give this member new data.
 fn describe_replacement(name: &str, machine: &MemberMachine, facts: &CommonFacts) -> Advice {
     let is_listed = facts.members.iter().any(|member| member.name == name || member.name.is_empty());
     match quorum::assess_quorum(facts).state {

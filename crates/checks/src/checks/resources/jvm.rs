@@ -114,7 +114,7 @@ fn heap_usage(member: &ZookeeperMember) -> Option<(f64, f64)> {
     Some((bytes("jvm_memory_bytes_used_heap")?, bytes("jvm_memory_bytes_max_heap")?))
 }
 
-/// In milliseconds. The monitor adds a sample every 500 ms even without a pause: a count of 0 means that it is off.
+/// Returns the pause in milliseconds. The monitor adds a sample every 500 ms even without a pause: a count of 0 means that it is off.
 fn longest_pause(member: &ZookeeperMember) -> Option<f64> {
     let longest = member.metric("jvm_pause_time_ms_max").or_else(|| member.metric("jvm_pause_time_ms_p99"));
     longest.filter(|_| member.metric("jvm_pause_time_ms_cnt").is_some_and(|count| count > 0.0))

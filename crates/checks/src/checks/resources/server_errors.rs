@@ -21,7 +21,7 @@ pub(super) const CHECK: Check = Check {
     }],
 };
 
-/// Counter, severity, message.
+/// Each row has the counter's name, the severity and the message.
 const COUNTERS: [(&str, Severity, &str); 7] = [
     ("unrecoverable_error_count", Severity::Critical, "{count} unrecoverable errors ({during})"),
     ("snapshot_error_count", Severity::Warning, "{count} snapshots failed ({during})"),

@@ -289,7 +289,6 @@ fn set_entry(observed: &mut Observed<BTreeMap<String, String>>, key: &str, value
 }
 
 impl TestFacts {
-    /// All ZooKeeper facts.
     pub fn zookeeper_facts_mut(&mut self) -> &mut ZookeeperFacts {
         match &mut self.0.native {
             NativeFacts::Zookeeper(zookeeper) => zookeeper,

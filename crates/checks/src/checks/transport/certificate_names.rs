@@ -123,7 +123,7 @@ fn find_faults(
     let wants_certificates =
         listener.kind == ListenerKind::Client && listener.anonymous == Observed::Known(false);
     let breaks_gateway = match backend {
-        // Its HTTP gateway is a client of the server, with the server's own certificate.
+        // etcd's HTTP gateway is a client of the server, with the server's own certificate.
         BackendKind::Etcd => wants_certificates && !leaf.client_auth,
         BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => false,
     };

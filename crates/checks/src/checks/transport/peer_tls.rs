@@ -40,7 +40,7 @@ pub(super) const CHECK: Check = Check {
                          everywhere, then tls.internal_rpc.verify_outgoing = true everywhere, then \
                          tls.internal_rpc.verify_incoming = true.",
                 ),
-                // Its cluster port always has mutual TLS, with certificates that it makes itself.
+                // Vault's cluster port always has mutual TLS, with certificates that it makes itself.
                 vault: Remedy::NO_RULE,
                 ..Remedy::same(Fix::changing_members(
                     "Give each member --peer-cert-file and --peer-key-file, change its peer URL to https:// with \
@@ -67,7 +67,7 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     )
 }
 
-/// Its cluster port has no setting to turn TLS off.
+/// Vault's cluster port has no setting to turn TLS off.
 fn judge_vault(_: &crate::facts::VaultFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     crate::finding::each_member(facts.answering_servers(), crate::finding::Severity::Warning, |_, _| {})
         .into_outcome()

@@ -33,7 +33,7 @@ fn judge(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> Outcome {
     let port = match &zookeeper.quorum_port {
         Observed::Known(port) => port,
         Observed::Unknown(why) => {
-            // Only with reconfiguration on is an open port critical.
+            // An open port is critical only if reconfiguration is on.
             let at_worst = if reconfig { Severity::Critical } else { Severity::Info };
             return Outcome::unknown(why, at_worst);
         }

@@ -19,7 +19,6 @@ pub(in crate::checks) struct Release {
 }
 
 impl Release {
-    /// A release.
     pub(in crate::checks) const fn new(major: u32, minor: u32, patch: u32) -> Release {
         Release { major, minor, patch, finished: true }
     }
@@ -35,7 +34,7 @@ impl Release {
         parts.next().is_none().then_some(Release { major, minor, patch, finished })
     }
 
-    /// Major and minor.
+    /// Returns the major and the minor version.
     pub(in crate::checks) fn line(self) -> (u32, u32) {
         (self.major, self.minor)
     }

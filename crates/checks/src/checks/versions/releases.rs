@@ -26,7 +26,7 @@ pub(super) struct KnownReleases {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct SystemReleases {
-    /// Oldest first.
+    /// The release lines, oldest first.
     lines: Vec<ReleaseLine>,
     #[serde(default)]
     enterprise_lines: Vec<ReleaseLine>,
@@ -76,7 +76,7 @@ fn parse_line<'de, D: Deserializer<'de>>(input: D) -> Result<(u32, u32), D::Erro
 #[derive(Debug, PartialEq)]
 pub(super) enum Support {
     Supported,
-    /// Until this day.
+    /// The release line is supported until this day.
     Until(&'static str),
     /// Since this day, if it is known.
     Ended(Option<&'static str>),

@@ -8,7 +8,7 @@ use crate::facts::activity::{Gauge, MemberActivity};
 use crate::facts::history::{EventKind, SignKind};
 use crate::facts::parse_alarm;
 
-/// As the check `db-quota`.
+/// The same threshold as in the check `db-quota`.
 const NEAR_QUOTA: f64 = 0.8;
 const NEAR_LIMIT: f64 = 0.9;
 /// A large disk has enough room with less than a tenth free.

@@ -178,7 +178,7 @@ pub(in crate::explain) fn classify_error(request: &RequestKind) -> Option<HarmKi
 
 fn list_counted(evidence: &Evidence<'_>) -> Vec<Harm> {
     let seconds = evidence.activity.find_highest(|usage| Some(usage.seconds)).unwrap_or_default();
-    /// Of a quiet server, this is harm although it is few requests.
+    /// On a quiet server, this share of failing requests is harm, although the requests are few.
     const FAILING_SHARE: f64 = 0.1;
     let all_per_second: f64 = evidence
         .activity
@@ -229,7 +229,8 @@ pub(in crate::explain) fn is_at_limit(client: &Client, evidence: &Evidence<'_>) 
     evidence.find_limit(client).is_some_and(|limit| client.connections as f64 >= limit as f64 * NEAR_LIMIT)
 }
 
-/// Its open files and their limit, if it is near that. Some servers keep a part of their files from clients, so those wait earlier.
+/// Returns the member's open files and their limit, if it is near the limit. Some servers reserve a part of their files, so their clients
+/// wait earlier.
 pub(in crate::explain) fn find_used_up_files(member: &MemberActivity) -> Option<(u64, u64)> {
     const LEAST_WAITING: u64 = 5;
     let is_waiting = member.clients.as_ref().is_some_and(|clients| clients.waiting >= LEAST_WAITING);

@@ -20,7 +20,7 @@ const LEAST_REQUESTS: u64 = 10;
 const LONG_WAIT_MS: f64 = 1000.0;
 /// One slow request says nothing about the others.
 const LEAST_TIMED: f64 = 3.0;
-/// Of a mount of Vault, whose work can be a password hash or a new key.
+/// A detail, such as a mount of Vault, must take this many times the limit: its work can be a password hash or a new key.
 const MOUNT_FACTOR: f64 = 5.0;
 
 /// What the timers show.
@@ -230,7 +230,7 @@ pub(in crate::explain) fn find_share_within(periods: &[Period], harm: &Harm, evi
     waits.iter().map(count_covered).sum::<f64>() / waits.iter().map(|(_, ms)| ms).sum::<f64>().max(1.0)
 }
 
-/// Of the time in the traces of this harm.
+/// Returns this step's share of the time in the traces of this harm.
 pub(in crate::explain) fn find_share_of_step(kind: SignKind, harm: &Harm, evidence: &Evidence<'_>) -> f64 {
     let sum = |kinds: &[SignKind]| -> f64 {
         evidence

@@ -10,7 +10,7 @@ use crate::facts::activity::MemberActivity;
 use crate::facts::history::ElectionCause;
 use std::collections::BTreeSet;
 
-/// As the check `process-limits`.
+/// The same threshold as in the check `process-limits`.
 const MUCH_PERCENT: f64 = 25.0;
 /// On a busy machine that is fair to it, a server waits half of its time, but only a millisecond or two for each turn.
 const WAITING_PERCENT: f64 = 75.0;

@@ -20,7 +20,7 @@ const CONSUL_TOKENS: &str = "(acltoken)";
 #[derive(Default)]
 struct Source<'a> {
     per_second: f64,
-    /// Of Vault.
+    /// The mount, if the system is Vault.
     mount: Option<&'a str>,
     client: Option<String>,
 }

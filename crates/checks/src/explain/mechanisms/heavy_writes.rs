@@ -6,7 +6,7 @@ use crate::explain::evidence::Evidence;
 use crate::explain::words::{format_size, name_client};
 use crate::facts::activity::KeyTotals;
 
-/// As the check `write-load`.
+/// The same threshold as in the check `write-load`.
 const MUCH_BYTES: f64 = (1 << 20) as f64;
 const MANY_WRITES: f64 = 1000.0;
 

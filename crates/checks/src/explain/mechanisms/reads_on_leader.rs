@@ -16,7 +16,7 @@ pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
     })?;
     let requests = evidence.activity.sum_requests();
     let busiest = requests.iter().find(|kind| kind.is_detail && 2.0 * kind.per_second >= own);
-    // That is Consul's default, so it is a cause only where the leader is busy.
+    // Reading from the leader is Consul's default, so it is a cause only where the leader is busy.
     let is_strained = leader.process.cpu_cores >= Some(BUSY_CORES)
         || evidence.is_named(Symptom::Slow)
         || evidence.find_harm(HarmKind::Slow).is_none();

@@ -19,7 +19,8 @@ const LEAST_SYNC_MS: f64 = 10.0;
 /// A disk that is busy for so much of each second has a queue, which makes waits of any length.
 const SATURATED: f64 = 0.7;
 
-/// By its own timer. Vault's standbys may publish none, but a heartbeat skips the disk that replication waits for.
+/// Measures the sync time by the member's own timer. Vault's standbys may publish none, but a heartbeat skips the disk that replication
+/// waits for.
 fn measure_sync(member: &MemberActivity, evidence: &Evidence<'_>) -> Option<f64> {
     let of_peer = |stage| {
         evidence

@@ -16,7 +16,7 @@ const LEAST_SURPLUS_BYTES: f64 = (64 << 20) as f64;
 const KEPT_FILES: [(&str, u64); 5] =
     [("*.wal", 6), ("/log.*", 6), ("/snapshot.*", 6), ("/snapshot.*.gz", 6), ("*.tmp/state.bin", 1)];
 
-/// In bytes.
+/// All sizes are in bytes.
 #[derive(Default)]
 pub(super) struct Space<'a> {
     pub(super) member: Option<&'a MemberActivity>,
@@ -27,7 +27,7 @@ pub(super) struct Space<'a> {
     /// `raft.db`, where it is far larger than the data.
     pub(super) raft_log: f64,
     pub(super) old_files: Vec<&'a FileGroup>,
-    /// Data or history.
+    /// The bytes that may be either data or history.
     pub(super) unknown: f64,
 }
 
@@ -37,7 +37,7 @@ impl Space<'_> {
     }
 }
 
-/// Of the member that is short of space, or else of the first.
+/// Returns the space of the member that is short of it, or else that of the first member.
 pub(super) fn find_space<'a>(evidence: &Evidence<'a>) -> Space<'a> {
     let kinds = [HarmKind::Disk, HarmKind::Quota, HarmKind::Size];
     let short = kinds.into_iter().find_map(|kind| evidence.find_harm(kind)?.members.first());

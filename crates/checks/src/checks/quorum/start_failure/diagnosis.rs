@@ -25,7 +25,7 @@ pub(super) struct Diagnosis {
     /// Whether it is a cause, and not only the state of the server.
     pub(super) is_known: bool,
     pub(super) summary: String,
-    /// Of the log.
+    /// A line of the server's log.
     pub(super) line: Option<String>,
     pub(super) fix: Advice,
     /// Stands for `fix` if only a recovery can give the member new data.

@@ -118,7 +118,7 @@ pub(super) fn diagnose_obstacle(machine: &MemberMachine) -> Option<Diagnosis> {
             LastStep::Nothing,
         ),
     };
-    // Those that pass by themselves, or follow from another pod, explain no lost quorum.
+    // Obstacles that pass by themselves, or follow from another pod, explain no lost quorum.
     let is_known = !matches!(
         obstacle,
         PodObstacle::Starting | PodObstacle::Terminating | PodObstacle::WaitsForTurn | PodObstacle::NodeLost
