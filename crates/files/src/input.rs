@@ -115,7 +115,7 @@ mod tests {
         let (reader, mut writer) = io::pipe().expect("a pipe");
         writer.write_all(b"secret").expect("written");
         drop(writer);
-        // As the shell names it in `--password-file <(pass show etcd)`.
+        // This is the path, as the shell names it in `--password-file <(pass show etcd)`.
         let pipe = PathBuf::from(format!("/dev/fd/{}", reader.as_raw_fd()));
         assert_eq!(read_input(&pipe, InputPurpose::Password).expect("is read"), b"secret");
         assert_eq!(read_input(&pipe, InputPurpose::Password).expect("is kept"), b"secret");

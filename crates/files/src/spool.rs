@@ -121,12 +121,12 @@ impl<T: Serialize + DeserializeOwned> SpooledList<T> {
     }
 }
 
-/// Its keys stay in memory, in order. The file is rewritten when most of it is replaced or removed items.
+/// A map whose keys stay in memory, in order. The file is rewritten when most of it is replaced or removed items.
 #[derive(Debug)]
 pub struct SpooledMap<T> {
     spool: Spool<T>,
     places: BTreeMap<Box<[u8]>, Place>,
-    /// Of the items that are replaced or removed.
+    /// The size of the items that are replaced or removed.
     dead_bytes: u64,
 }
 

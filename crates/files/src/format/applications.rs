@@ -3,14 +3,14 @@
 
 use crate::facts::{Application, ApplicationKeys};
 
-/// For each signature. Further prefixes are ignored.
+/// The limit of prefixes for each signature. Further prefixes are ignored.
 const MAX_PREFIXES: usize = 1024;
 const MAX_PREFIX_BYTES: usize = 1024;
 
 /// What the beginning of a value looks like.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum ValueShape {
-    /// Of a PostgreSQL cluster: a decimal number whose upper 32 bits are the time of its `initdb`.
+    /// The identifier of a PostgreSQL cluster: a decimal number whose upper 32 bits are the time of its `initdb`.
     SystemIdentifier,
     PatroniStatus,
     LedgerLayout,
@@ -21,7 +21,7 @@ pub enum ValueShape {
 impl ValueShape {
     pub(super) fn classify(value: &[u8]) -> ValueShape {
         match value {
-            // From 2006 on. A time in nanoseconds has 19 digits too, but begins with 1 or 2.
+            // This matches identifiers from 2006 on. A time in nanoseconds has 19 digits too, but begins with 1 or 2.
             [b'5'..=b'9', rest @ ..] if rest.len() == 18 && rest.iter().all(u8::is_ascii_digit) => {
                 ValueShape::SystemIdentifier
             }
@@ -52,13 +52,13 @@ const SIGNATURES: &[Signature] = &[
         ],
         needed: 3,
     },
-    // On ZooKeeper. The layout can name a class of another project, such as Pulsar.
+    // BookKeeper on ZooKeeper. The layout can name a class of another project, such as Pulsar.
     Signature {
         application: Application::BookKeeper,
         keys: &[("LAYOUT", None), ("INSTANCEID", None), ("available/readonly", None)],
         needed: 3,
     },
-    // On etcd.
+    // BookKeeper on etcd.
     Signature {
         application: Application::BookKeeper,
         keys: &[("layout", Some(ValueShape::LedgerLayout))],
@@ -96,7 +96,7 @@ const SIGNATURES: &[Signature] = &[
             ("core/seal-config", None),
             ("core/local-mounts", None),
             ("core/wrapping/jwtkey", None),
-            // On ZooKeeper.
+            // Vault's keys have these names on ZooKeeper.
             ("core/_keyring", None),
             ("core/_seal-config", None),
             ("core/_local-mounts", None),
@@ -118,7 +118,7 @@ const SIGNATURES: &[Signature] = &[
 
 const ENDING_SLOTS: usize = 4096;
 
-/// By [`hash_ending`]: whether a key of a signature can end so. Nearly all other keys cost only this look-up.
+/// For each value of [`hash_ending`], whether a key of a signature can have that ending. Nearly all other keys cost only this look-up.
 static ENDINGS: [bool; ENDING_SLOTS] = {
     let mut endings = [false; ENDING_SLOTS];
     let mut signatures = SIGNATURES;

@@ -12,7 +12,7 @@ pub fn decode_base64(text: &str) -> Option<Vec<u8>> {
     STANDARD.decode(text).ok()
 }
 
-/// For `#[serde(with)]`. A binary format gets the bytes as they are.
+/// A module for `#[serde(with)]`. A binary format gets the bytes as they are.
 pub mod as_text {
     use serde::de::Error;
     use serde::{Deserialize, Deserializer, Serializer};

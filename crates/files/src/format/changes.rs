@@ -36,7 +36,7 @@ pub struct Change<'a> {
 }
 
 impl Change<'_> {
-    /// By how many it raises the number of keys or znodes.
+    /// Returns by how much the change raises the number of keys or znodes.
     pub fn count_new_keys(&self) -> i64 {
         match self.kind {
             ChangeKind::Put => i64::from(KeyValue::is_creation(self.body)),
@@ -74,7 +74,7 @@ impl Change<'_> {
     }
 
     fn find_payload(&self) -> Option<&[u8]> {
-        /// Checksum and length.
+        /// The size of the checksum and the length.
         const LOG_FRAME_BYTES: usize = 12;
         self.body.get(LOG_FRAME_BYTES..self.body.len().saturating_sub(1))
     }

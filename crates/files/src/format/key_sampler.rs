@@ -12,7 +12,7 @@ const OWN_MARK: &[u8] = b"\0quorate-check";
 /// A prefix has at most so many parts. A resource of Kubernetes is one.
 const MAX_PARTS: usize = 3;
 const MAX_REQUESTS: usize = 1000;
-/// Of all samples.
+/// The size limit of all samples together.
 const MAX_BYTES: u64 = 32 << 20;
 /// A part of the data that is not told apart further.
 const SMALL_SHARE: f64 = 0.02;
@@ -27,9 +27,9 @@ pub struct RangeSample {
 #[derive(Debug)]
 struct Range {
     sample: RangeSample,
-    /// Without the mark.
+    /// The end of the range, without the mark.
     end: Vec<u8>,
-    /// Of how many leading parts of the first key it is known that all keys have them.
+    /// The number of leading parts of the first key that all keys are known to share.
     shared_parts: usize,
     /// Whether the keys are known to differ in the next part.
     branches: bool,
@@ -109,7 +109,7 @@ impl KeySampler {
         mark(&Self::LAST_END)
     }
 
-    /// Its start and its end; `None` when enough is known. The answer goes to [`KeySampler::add_sample`].
+    /// Returns the start and the end of the next range to read; `None` when enough is known. The answer goes to [`KeySampler::add_sample`].
     pub fn find_next_range(&mut self) -> Option<(Vec<u8>, Vec<u8>)> {
         if self.requests == 0 {
             return Some((vec![0], Self::find_last_end()));

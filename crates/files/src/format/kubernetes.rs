@@ -24,7 +24,7 @@ const MAX_KEY_NAMES: usize = 32;
 /// A header longer than this is none: key names are file-system-like names.
 const MAX_HEADER: usize = 300;
 
-/// In which form a value is stored.
+/// The form in which a value is stored.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ValueEncoding {
     Plaintext,

@@ -66,7 +66,7 @@ pub fn read_api_version(value: &[u8]) -> Option<String> {
     Some(type_meta.api_version).filter(|version| !version.is_empty())
 }
 
-/// runtime.Unknown
+/// The `runtime.Unknown` message of Kubernetes.
 #[derive(Message)]
 struct Envelope {
     #[prost(message, required, tag = "1")]

@@ -75,7 +75,7 @@ fn replace_in_message(message: &[u8], path: &[u32], owners: &[u8]) -> Option<(Ve
 
 struct Field<'a> {
     tag: u32,
-    /// With its tag and length.
+    /// The field's bytes, including its tag and length.
     whole: &'a [u8],
     content: &'a [u8],
 }

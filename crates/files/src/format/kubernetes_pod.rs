@@ -50,7 +50,7 @@ pub struct ContainerStart {
     pub variables: BTreeMap<String, String>,
 }
 
-/// Only the containers whose variables are all written in the pod. None if the value is encrypted, or no pod.
+/// Lists only the containers whose variables are all written in the pod. Empty if the value is encrypted, or is not a pod.
 pub fn list_container_starts(value: &[u8]) -> Vec<ContainerStart> {
     let spec = value.strip_prefix(b"k8s\0").and_then(|envelope| Envelope::decode(envelope).ok()?.pod?.spec);
     let is_literal = |variable: &Variable| variable.value_from.is_none() && !variable.value.contains("$(");

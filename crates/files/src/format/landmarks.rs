@@ -18,7 +18,7 @@ const IN_MEMORY: SampleSize = SampleSize { by_rank: 2048, by_age: 256 };
 const NAMED_KEYS: usize = 32;
 const MAX_NAME_BYTES: usize = 512;
 
-/// Of the named keys, so many are the oldest, and so many the last writes of the whole store.
+/// The number of named keys that are the oldest ones, and the number that are the last writes of the whole store.
 const OLDEST_KEYS: usize = 12;
 const NEWEST_WRITES: usize = 4;
 
@@ -57,7 +57,7 @@ impl KeyHash {
         mix_bits(self.0 ^ mix_bits(salt)) as u32 | Landmark::UNIQUE
     }
 
-    /// Its rank is never 0: see [`Landmarks::is_without_data`].
+    /// The rank of the landmark is never 0: see [`Landmarks::is_without_data`].
     pub(super) fn to_landmark(self, created: u64, modified: u64) -> Landmark {
         let rank = ((self.0 >> 32) as u32).max(1);
         Landmark { created, tag: self.to_tag(), modified, rank, value: None, is_leased: false }
@@ -102,9 +102,9 @@ pub fn mark_birth(id: &str) -> Option<Landmark> {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LandmarkSampler {
     limits: SampleLimits,
-    /// Also by the position of creation: two namespaces of Consul can have one name.
+    /// The landmarks, by key and also by the position of creation: two namespaces of Consul can have one name.
     marks: BTreeMap<(KeyHash, u64), Landmark>,
-    /// Of the keys in `marks`.
+    /// The names of the keys in `marks`.
     names: BTreeMap<KeyHash, Vec<u8>>,
     /// The live keys that were written last, also outside of the limits: a large store has few of its last writes in the sample.
     newest: Vec<(KeyHash, Vec<u8>, Landmark)>,
@@ -160,7 +160,7 @@ impl LandmarkSampler {
         }
     }
 
-    /// For a key that a client can read by this name.
+    /// Adds the landmark of a key that a client can read by this name.
     pub(super) fn put_named(&mut self, key: KeyHash, name: &[u8], mark: Landmark) {
         if self.covers(&mark) && !mark.is_leased && name.len() <= MAX_NAME_BYTES {
             self.names.entry(key).or_insert_with(|| name.to_owned());
@@ -262,9 +262,9 @@ pub mod testing {
     #[derive(Debug, Clone, Default)]
     pub struct ModelStore {
         pub position: u64,
-        /// As ZooKeeper has it for each node.
+        /// The time, as ZooKeeper records it for each node.
         pub time: Option<u64>,
-        /// Its log, with an entry for each position. It is no part of its landmarks.
+        /// The store's log, with an entry for each position. It is not part of the landmarks.
         pub trail: LogTrail,
         term: u64,
         /// The position, and a hash of the first value, which stands for the moment of that write.

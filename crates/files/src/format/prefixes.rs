@@ -14,7 +14,7 @@ const MAX_PREFIXES: usize = 20;
 /// A longer prefix gets a row of its own if it has this share of the shorter one, and `LEAST_SHARE` of everything.
 const OWN_ROW_SHARE: f64 = 1.0 / 3.0;
 const LEAST_SHARE: f64 = 0.02;
-/// Of so many directories, each gets a row.
+/// Up to this many directories each get a row.
 const FEW_CHILDREN: usize = 6;
 /// A run of so many hex digits and dashes is an id.
 const ID_BYTES: usize = 8;
@@ -24,7 +24,7 @@ const ID_BYTES: usize = 8;
 pub enum KeyChange {
     Created,
     Deleted,
-    /// Also for a key that is only counted.
+    /// This variant is also used for a key that is only counted.
     Other,
 }
 
@@ -39,7 +39,7 @@ struct Node {
     totals: KeyTotals,
     /// The part as all keys have it; `None` once they differ in a number.
     literal: Option<Vec<u8>>,
-    /// By the part with `*` for its numbers.
+    /// The children, by their part of the key with `*` in place of its numbers.
     children: BTreeMap<Vec<u8>, Node>,
 }
 
@@ -50,7 +50,7 @@ impl PrefixTally {
         self.add_totals(key, KeyTotals { count: 1, bytes, largest_bytes: bytes, created, deleted });
     }
 
-    /// For keys that were counted elsewhere.
+    /// Adds the totals of keys that were counted elsewhere.
     pub fn add_totals(&mut self, prefix: &[u8], totals: KeyTotals) {
         let mut node = &mut self.root;
         add(&mut node.totals, totals);
@@ -127,7 +127,7 @@ fn subtract(sum: &mut KeyTotals, part: KeyTotals) {
     sum.deleted -= part.deleted;
 }
 
-/// Of the count or of the bytes, whichever is larger.
+/// Returns the share of the count or of the bytes, whichever is larger.
 fn find_share(part: &KeyTotals, whole: &KeyTotals) -> f64 {
     (part.count as f64 / whole.count.max(1) as f64).max(part.bytes as f64 / whole.bytes.max(1) as f64)
 }

@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 
 type Labels<'a> = Vec<(&'a str, Cow<'a, str>)>;
 
-/// One sample.
 #[derive(Debug, Clone, PartialEq)]
 pub struct PrometheusSample<'a> {
     /// Label names and values in order of appearance. Values are unescaped only when they need to be.
@@ -17,7 +16,6 @@ pub struct PrometheusSample<'a> {
 }
 
 impl PrometheusSample<'_> {
-    /// A label's value.
     pub fn label(&self, name: &str) -> Option<&str> {
         self.labels.iter().find(|(key, _)| *key == name).map(|(_, value)| value.as_ref())
     }
@@ -32,7 +30,6 @@ pub struct PrometheusPage<'a> {
 }
 
 impl<'a> PrometheusPage<'a> {
-    /// Reads a page.
     pub fn parse(text: &'a str, wanted: impl Fn(&str) -> bool) -> PrometheusPage<'a> {
         let mut page = PrometheusPage::default();
         for line in text.lines() {

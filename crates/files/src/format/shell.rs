@@ -12,7 +12,7 @@ const PREFIXES: [&str; 16] = [
 
 const SHELLS: [&str; 4] = ["sh", "bash", "dash", "ash"];
 
-/// Of a command with these arguments. A script that is given to a shell counts as a program.
+/// Lists the programs of a command with these arguments. A script that is given to a shell counts as a program.
 pub fn list_programs(argv: &[String]) -> Vec<String> {
     let mut programs = Vec::new();
     add_command(argv, 0, &mut programs);

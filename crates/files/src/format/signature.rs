@@ -38,14 +38,14 @@ pub enum Signature {
     Bbolt,
     /// A tar archive with gzip, as Consul, Vault and Nomad write and read it.
     RaftSnapshot(RaftProduct),
-    /// The same without gzip, which a server refuses.
+    /// A Raft snapshot archive without gzip, which a server refuses.
     RaftTar(RaftProduct),
     ZookeeperSnapshot(ZookeeperCompression),
     ZookeeperLog,
     Packed(Packing),
     /// Too little of it can be inflated to tell its content.
     DamagedGzip,
-    /// With age.
+    /// The file is encrypted with age.
     Encrypted,
     /// A wrapping that quorate does not remove, as a noun with its article.
     Unsupported(&'static str),

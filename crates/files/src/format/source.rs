@@ -84,7 +84,6 @@ impl<S: Source> Read for SourceReader<S> {
     }
 }
 
-/// Location of damage.
 #[derive(Debug, Clone, PartialEq, Eq, serde::Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Location {
@@ -175,7 +174,7 @@ impl Damages {
         self.first.len() as u64 + self.more
     }
 
-    /// Takes another's in.
+    /// Adds the damages of `other`.
     pub fn merge(&mut self, other: Damages) {
         self.more += other.more;
         other.first.into_iter().for_each(|damage| self.push(damage));

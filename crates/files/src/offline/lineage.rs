@@ -5,7 +5,7 @@ use crate::format::landmarks::{SampleSize, lower_limits};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// About a kilobyte.
+/// A sample of this size takes about a kilobyte.
 const IN_MANIFEST: SampleSize = SampleSize { by_rank: 32, by_age: 16 };
 
 /// The data that a cluster has had since it was last set up empty.

@@ -136,7 +136,7 @@ pub fn describe_seal(data: &crate::facts::VaultData) -> Option<crate::facts::Sna
     Some(crate::facts::SnapshotSeal { settings: data.seal.clone()?, root_key_sha256 })
 }
 
-/// The same for two such archives between which no client has changed anything; `None` if it cannot be read.
+/// The fingerprint is the same for two archives between which no client has changed anything; `None` if it cannot be read.
 pub fn read_archive_fingerprint(backend: BackendKind, source: &dyn Source) -> Option<[u8; 32]> {
     match backend {
         BackendKind::Consul => crate::format::consul::read_archive_fingerprint(source).ok(),

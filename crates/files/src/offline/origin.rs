@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 /// The id of every etcd that is started without settings.
 const DEFAULT_ETCD_ID: &str = "cdf818194e3a8c32";
 
-/// So many addresses are named in a description.
+/// At most this many addresses are named in a description.
 const MAX_NAMED_ADDRESSES: usize = 3;
 
 /// What is known of the identity of a cluster.
@@ -67,8 +67,8 @@ impl ClusterTraits {
 }
 
 impl ClusterOrigin {
-    /// Also for a cluster without a quorum or without any answer: its members are then those of the last run or of the
-    /// config file. `machine` is the host name of the machine that observed it.
+    /// This also works for a cluster without a quorum or without any answer: its members are then those of the last run or of the config
+    /// file. `machine` is the host name of the machine that observed it.
     pub fn from_facts(facts: &Facts, machine: &str) -> ClusterOrigin {
         let common = &facts.common;
         let given = common.endpoints.iter().filter(|endpoint| endpoint.origin == EndpointOrigin::Given);
@@ -92,7 +92,7 @@ impl ClusterOrigin {
         ClusterOrigin { backend: common.backend, name: facts.cluster.clone(), id, traits }
     }
 
-    /// Without asking the cluster: only the endpoints that are declared.
+    /// Builds the origin from the declared endpoints alone, without asking the cluster.
     pub fn from_target<'a>(target: impl Into<Declaration<'a>>, machine: &str) -> ClusterOrigin {
         let Declaration { backend, name, endpoints, place } = target.into();
         let traits = ClusterTraits {
@@ -123,7 +123,7 @@ impl ClusterOrigin {
         ClusterOrigin { backend, name: manifest.cluster.clone(), id: non_empty(&manifest.cluster_id), traits }
     }
 
-    /// For a backup without a manifest: the members that it lists. Those of ZooKeeper are not read.
+    /// Builds the origin of a backup without a manifest from the members that it lists. Those of ZooKeeper are not read.
     pub fn from_files(files: &FileFacts) -> ClusterOrigin {
         let mut traits = ClusterTraits::default();
         match files {
@@ -185,7 +185,7 @@ impl ClusterOrigin {
             && (self.shares_endpoint(other) || self.compare(other) == OriginMatch::Same)
     }
 
-    /// The same comparison for a cluster whose id may have changed, as that of etcd does in a recovery.
+    /// Like `compare`, for a cluster whose id may have changed, as that of etcd does in a recovery.
     pub fn compare_without_id(&self, other: &ClusterOrigin) -> OriginMatch {
         ClusterOrigin { id: None, ..self.clone() }.compare(other)
     }
@@ -314,7 +314,7 @@ fn classify_address(text: &str) -> Option<AddressKind> {
     })
 }
 
-/// With any scheme or none. `None` for an address that means every interface.
+/// Parses a URL with any scheme or none. `None` for an address that means every interface.
 fn parse_address(url: &str) -> Option<Address> {
     let bare = url.split_once("://").map_or(url, |(_, rest)| rest).to_ascii_lowercase();
     let mut address = Address::parse(&bare, false, 0).ok()?;
@@ -364,7 +364,7 @@ mod tests {
         ClusterOrigin { backend, name: backend.name().into(), id: non_empty(id), traits }
     }
 
-    /// Its servers are at these hosts.
+    /// Returns the origin of an ensemble whose servers are at these hosts.
     fn ensemble(hosts: &str) -> ClusterOrigin {
         let at = |port: u16| words(hosts).iter().map(|host| format!("{host}:{port} ")).collect::<String>();
         origin(BackendKind::Zookeeper, "", &at(2888), &at(2181), "backup-host")

@@ -25,7 +25,7 @@ pub fn decode_linux_error(number: i32) -> io::Error {
 
 fn translate_error(number: i32) -> Option<Errno> {
     Some(match number {
-        // The same on every Unix.
+        // These numbers are the same on every Unix.
         1..=10 | 12..=34 => Errno::from_raw_os_error(number),
         11 => Errno::AGAIN,
         36 => Errno::NAMETOOLONG,

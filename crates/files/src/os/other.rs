@@ -19,7 +19,7 @@ pub const SOCKET_PATH_BYTES: usize = 103;
 
 pub const ENTRY_ONLY: OFlags = OFlags::RDONLY.union(OFlags::NONBLOCK).union(OFlags::NOCTTY);
 
-/// On macOS it goes on during sleep: see clock_gettime(3).
+/// On macOS this clock keeps running during sleep: see clock_gettime(3).
 pub const BOOT_CLOCK: ClockId = ClockId::Monotonic;
 
 pub const RECEIVE_PRIVATELY: RecvFlags = RecvFlags::empty();

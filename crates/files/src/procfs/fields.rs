@@ -13,12 +13,12 @@ pub fn find_number(file: &[u8], name: &str) -> Option<u64> {
     find_values(file, name)?.next()?.parse().ok()
 }
 
-/// Returns bytes.
+/// Reads a field that is given in KiB, and returns it in bytes.
 pub fn find_kibibytes(file: &[u8], name: &str) -> Option<u64> {
     find_number(file, name)?.checked_mul(1024)
 }
 
-/// Of `Uid:` or `Gid:` in `status`.
+/// Returns the effective id from the line `Uid:` or `Gid:` in `status`.
 pub fn find_effective_id(status: &[u8], name: &str) -> Option<u32> {
     find_values(status, name)?.nth(1)?.parse().ok()
 }

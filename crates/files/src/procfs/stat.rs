@@ -5,10 +5,10 @@ pub struct ProcessStat {
     state: u8,
     pub parent: u32,
     flags: u32,
-    /// In user and in kernel mode.
+    /// The CPU time in user and kernel mode together.
     pub cpu_ticks: u64,
     threads: u32,
-    /// Since boot.
+    /// The start time of the process, in ticks since boot.
     pub start_ticks: u64,
 }
 
@@ -32,7 +32,7 @@ impl ProcessStat {
         !self.is_dead() && !self.is_kernel_thread()
     }
 
-    /// By `PF_KTHREAD`. In a container, process 2 and its children are ordinary processes.
+    /// Tests the flag `PF_KTHREAD`. In a container, process 2 and its children are ordinary processes.
     pub fn is_kernel_thread(&self) -> bool {
         self.flags & 0x0020_0000 != 0
     }

@@ -20,7 +20,7 @@ fn split_rows(table: &[u8]) -> impl Iterator<Item = &[u8]> {
     table.split(|byte| *byte == b'\n')
 }
 
-/// Of `net/tcp` or `net/tcp6`. An IPv4 address on an IPv6 socket is returned as IPv4.
+/// Parses `net/tcp` or `net/tcp6`. An IPv4 address on an IPv6 socket is returned as IPv4.
 pub fn list_tcp_sockets(table: &[u8]) -> impl Iterator<Item = TcpNetEntry> {
     // The library skips the first line as the heading.
     let parsed = split_rows(table).flat_map(|row| TcpNetEntries::from_buf_read(b"\n".chain(row), &MACHINE));
@@ -32,7 +32,7 @@ pub fn list_tcp_sockets(table: &[u8]) -> impl Iterator<Item = TcpNetEntry> {
     })
 }
 
-/// Of `/proc/locks`, without leases. A lock of an open file description has no process.
+/// Parses `/proc/locks`, without leases. A lock of an open file description has no process.
 pub fn list_held_locks(table: &[u8]) -> impl Iterator<Item = Lock> {
     // `->` marks a process that waits for the lock. The library drops that mark.
     let held = split_rows(table).filter(|row| memchr::memmem::find(row, b"->").is_none());
@@ -40,17 +40,17 @@ pub fn list_held_locks(table: &[u8]) -> impl Iterator<Item = Lock> {
     locks.filter(|lock| !matches!(lock.lock_type, LockType::Other(_)))
 }
 
-/// Of `/proc/PID/cgroup`. The group of version 2 has no controllers.
+/// Parses `/proc/PID/cgroup`. The group of version 2 has no controllers.
 pub fn list_control_groups(table: &str) -> impl Iterator<Item = ProcessCGroup> {
     split_rows(table.as_bytes()).flat_map(ProcessCGroups::from_buf_read).flatten()
 }
 
-/// Of `/proc/stat`.
+/// Parses `/proc/stat`.
 pub fn parse_kernel_stats(text: &str) -> Option<KernelStats> {
     KernelStats::from_buf_read(text.as_bytes(), &MACHINE).ok()
 }
 
-/// Of `/proc/uptime`, in seconds.
+/// Parses `/proc/uptime`, and returns seconds.
 pub fn parse_uptime(text: &[u8]) -> Option<f64> {
     Some(Uptime::from_read(text).ok()?.uptime)
 }

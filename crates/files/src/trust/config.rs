@@ -130,12 +130,12 @@ pub struct SystemAccounts {
 }
 
 impl SystemAccounts {
-    /// From the texts of `/etc/passwd` and `/etc/group`.
+    /// Takes the texts of `/etc/passwd` and `/etc/group`.
     pub fn new(passwd: String, group: String) -> SystemAccounts {
         SystemAccounts { passwd, group }
     }
 
-    /// Of this machine. A file that cannot be read counts as empty.
+    /// Reads the accounts of this machine. A file that cannot be read counts as empty.
     pub fn read_accounts() -> SystemAccounts {
         let text = |path| files::read_text(path).unwrap_or_default();
         SystemAccounts::new(text("/etc/passwd"), text("/etc/group"))
@@ -174,7 +174,7 @@ impl SystemAccounts {
     }
 }
 
-/// Of a line of `/etc/passwd` or `/etc/group`.
+/// Returns a field of a line of `/etc/passwd` or `/etc/group`.
 fn find_field(line: &str, index: usize) -> Option<&str> {
     line.split(':').nth(index)
 }

@@ -15,7 +15,7 @@ use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-/// As in the kernel.
+/// The kernel follows the same number of symbolic links.
 const MOST_LINKS: usize = 40;
 
 const ENTRY: OFlags = os::ENTRY_ONLY.union(OFlags::CLOEXEC);

@@ -132,7 +132,7 @@ impl ChildRole {
         command
     }
 
-    /// The same, to be waited for without a thread.
+    /// Like `command`, but the child can be awaited without a thread.
     pub fn async_command(self, program: impl AsRef<OsStr>) -> tokio::process::Command {
         self.command(program).into()
     }
@@ -149,7 +149,7 @@ pub fn command(program: impl AsRef<OsStr>) -> Command {
     ChildRole::Tool.command(program)
 }
 
-/// The same, to be waited for without a thread.
+/// Like `command`, but the child can be awaited without a thread.
 pub fn async_command(program: impl AsRef<OsStr>) -> tokio::process::Command {
     ChildRole::Tool.async_command(program)
 }

@@ -24,7 +24,7 @@ pub fn open_regular(path: &Path) -> io::Result<File> {
     require_regular(FileType::from_raw_mode(fstat(&found)?.st_mode))?;
     match os::reopen(&found, reading) {
         Ok(file) => Ok(File::from(file)),
-        // Without /proc the name has to do.
+        // Without /proc, the file has to be opened by its name.
         Err(Errno::NOENT) => {
             let file = open(path, reading, Mode::empty())?;
             require_regular(FileType::from_raw_mode(fstat(&file)?.st_mode))?;

@@ -146,7 +146,7 @@ impl<W: Write> GrowingDatabase<W> {
         self.commit_with(FREELIST_NOT_STORED)
     }
 
-    /// The same for a file without free pages. The original Bolt, which older servers have, panics without a freelist.
+    /// Commits a file without free pages. The original Bolt, which older servers have, panics without a freelist.
     pub fn commit_with_empty_freelist(&mut self) -> io::Result<(Vec<u8>, u64)> {
         let id = self.next_page;
         self.output.write_all(&pad_to_page(self.page_size, freelist_page(id, &[], 0)))?;
@@ -191,7 +191,7 @@ impl<W: Write> GrowingDatabase<W> {
         self.add_element(tree, level + 1, Element::to_child(&full[0].key, id))
     }
 
-    /// Returns its root.
+    /// Returns the id of the tree's root page.
     fn close_tree(&mut self, mut tree: TreeBuilder) -> io::Result<u64> {
         let mut level = 0;
         loop {

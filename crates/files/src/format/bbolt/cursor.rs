@@ -11,13 +11,13 @@ pub(super) const MAX_DEPTH: usize = 32;
 #[derive(Debug, Clone, Copy)]
 pub struct TreeItem<'a> {
     pub key: &'a [u8],
-    /// Its value; for a bucket its header, and its page when it is inline.
+    /// The item's value; for a bucket its header, and its page when it is inline.
     pub value: &'a [u8],
     /// Whether it is a bucket.
     pub is_bucket: bool,
     /// The page it stands on.
     pub page: u64,
-    /// Its position on that page.
+    /// The item's position on that page.
     pub element: usize,
 }
 

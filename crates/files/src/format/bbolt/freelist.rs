@@ -5,7 +5,7 @@ use crate::format::source::{Damage, Damages, Location, read_exact, u16_at, u32_a
 
 /// Marks a freelist page.
 pub(super) const FREELIST_FLAG: u16 = 0x10;
-/// In a freelist's count: the real count is the first entry.
+/// If a freelist has this count, the real count is its first entry.
 pub(super) const COUNT_IS_FIRST: u16 = 0xffff;
 /// Bytes of the freelist read at once.
 const CHUNK: usize = 64 << 10;

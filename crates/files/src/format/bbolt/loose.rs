@@ -10,7 +10,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::io;
 
-/// Those of the machines that run servers, the commonest first.
+/// The page sizes of the machines that run servers, the commonest first.
 const PAGE_SIZES: [u32; 5] = [4096, 16384, 65536, 8192, 1024];
 /// Without a meta page, so many pages of each size are looked at.
 const SAMPLED_PAGES: u64 = 2048;
@@ -55,7 +55,7 @@ impl<'s> LoosePages<'s> {
         describe_file(self.source, self.page_size, root)
     }
 
-    /// In the order of the file. What cannot be read, such as a bad sector, is passed over.
+    /// Visits the pages in file order. What cannot be read, such as a bad sector, is passed over.
     pub(in crate::format) fn scan(&self, each: &mut dyn FnMut(&LoosePage)) {
         let ahead = ReadAhead { source: self.source, window: RefCell::default() };
         let file = describe_file(&ahead, self.page_size, 0);
@@ -206,7 +206,7 @@ fn find_page_size(source: &dyn Source) -> u32 {
 /// Serves small reads at rising offsets from few large ones.
 struct ReadAhead<'s> {
     source: &'s dyn Source,
-    /// Its offset, and its bytes. It is empty after an error, and each read in that part then stands for itself.
+    /// The offset and the bytes of the window. It is empty after an error, and each read in that part then goes to the source.
     window: RefCell<Option<(u64, Vec<u8>)>>,
 }
 

@@ -40,7 +40,7 @@ pub fn read_archive_tokens(source: &dyn Source, wanted: Option<&str>) -> Result<
     read_state_file(source, |input| super::tokens::read_tokens(input, wanted))
 }
 
-/// The same for two archives between which nothing was changed.
+/// The fingerprint is the same for two archives between which nothing was changed.
 pub fn read_archive_fingerprint(source: &dyn Source) -> Result<[u8; 32], Damage> {
     read_state_file(source, super::fingerprint::read_fingerprint)
 }

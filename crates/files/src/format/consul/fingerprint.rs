@@ -8,7 +8,7 @@ use std::io::BufRead;
 const TABLE_INDEX: u8 = 16;
 const COORDINATES: u8 = 6;
 
-/// Of indexes only, so it shows nothing of the data.
+/// The fingerprint covers only indexes, so it shows nothing of the data.
 pub(super) fn read_fingerprint(input: &mut dyn BufRead) -> Result<[u8; 32], MsgpackError> {
     let mut reader = MsgpackReader::new(input);
     reader.skip_value()?;

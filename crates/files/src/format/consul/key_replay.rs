@@ -21,7 +21,7 @@ pub fn classify_lifetime(flags: u64, has_session: bool) -> Lifetime {
     if has_session || LOCK_FLAGS.contains(&flags) { Lifetime::Lock } else { Lifetime::Persistent }
 }
 
-/// structs.DirEntry
+/// Consul's `structs.DirEntry`.
 #[derive(Default)]
 struct Entry {
     key: Vec<u8>,
@@ -56,7 +56,7 @@ fn read_entry(reader: &mut MsgpackReader<'_>) -> Result<Entry, MsgpackError> {
 
 fn read_entries(input: &mut dyn BufRead, take: &mut dyn FnMut(Entry)) -> Result<(), MsgpackError> {
     let mut reader = MsgpackReader::new(input);
-    // The header.
+    // Skip the header.
     reader.skip_value()?;
     while let Some(kind) = reader.read_byte()? {
         match kind {
@@ -155,7 +155,7 @@ impl<'t> KeyReplay<'t> {
 
     /// Returns whether it could be decoded.
     fn replay_entry(&mut self, entry: &StoredEntry) -> bool {
-        /// raft.SuggestedMaxDataSize
+        /// The value of `raft.SuggestedMaxDataSize`.
         const PART_BYTES: usize = 512 << 10;
         if entry.kind != 0 {
             return true;

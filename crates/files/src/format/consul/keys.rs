@@ -53,7 +53,7 @@ const VAULT_CORE_KEYS: [&str; 14] = [
     "cluster/local/info",
 ];
 
-/// Without these no unseal key opens it.
+/// Without these entries, no unseal key opens the Vault.
 const UNSEAL_KEYS: [&str; 2] = ["keyring", "seal-config"];
 
 /// So many of [`CORE`] below one prefix are Vault's, whatever the prefix is called.

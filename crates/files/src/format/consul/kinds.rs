@@ -16,7 +16,6 @@ pub(super) const CA_ROOT: u8 = 13;
 pub(super) const CA_PROVIDER_STATE: u8 = 14;
 /// How the mesh's CA is configured.
 pub(super) const CA_CONFIG: u8 = 15;
-/// Tokens.
 pub(super) const ACL_TOKEN: u8 = 17;
 /// Rules that tokens and roles refer to.
 pub(super) const ACL_POLICY: u8 = 19;
@@ -84,7 +83,7 @@ pub(super) fn kind_name(kind: u8) -> Option<&'static str> {
     })
 }
 
-/// The same, with Consul's label for unknown kinds.
+/// Like `kind_name`, but returns Consul's label for an unknown kind.
 pub(in crate::format) fn kind_label(kind: u8) -> String {
     kind_name(kind).map_or_else(|| format!("Unknown({kind})"), str::to_owned)
 }

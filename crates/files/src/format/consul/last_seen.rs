@@ -4,7 +4,6 @@
 use jiff::{SignedDuration, Timestamp};
 use serde::Deserialize;
 
-/// Its name.
 pub const LAST_SEEN_FILE: &str = "server_metadata.json";
 /// The default of `server_rejoin_age_max`.
 const REJOIN_AGE_MAX: SignedDuration = SignedDuration::from_hours(7 * 24);

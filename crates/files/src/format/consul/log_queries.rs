@@ -25,7 +25,7 @@ pub enum ConsulWrite {
     Keys(Vec<String>),
     /// A node in the catalog, with at most the service and the check that a leader gives to servers.
     Node { name: String, id: String },
-    /// Its type, or what it changes.
+    /// The type of the write, or what it changes.
     Other(String),
 }
 

@@ -388,7 +388,7 @@ pub(super) mod handmade {
         bytes
     }
 
-    /// A key.
+    /// Encodes the record of a key, with its kind.
     pub(in crate::format) fn encode_key(name: &str, value: &[u8]) -> (u8, Vec<u8>) {
         (
             2,

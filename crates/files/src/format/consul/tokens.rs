@@ -8,7 +8,7 @@ use std::io::BufRead;
 
 const MAX_TEXT_BYTES: usize = 256;
 const ANONYMOUS: &str = "anonymous";
-/// Of the ids of Consul's own policies, whose rules change with its version.
+/// The prefix of the ids of Consul's own policies, whose rules change with its version.
 const BUILTIN_PREFIX: &str = "00000000-0000-0000-0000-";
 
 #[derive(Debug, Default)]
@@ -95,7 +95,7 @@ pub(super) fn read_tokens(
 ) -> Result<StoredTokens, MsgpackError> {
     let mut reader = MsgpackReader::new(input);
     let (mut tokens, mut linked) = (Vec::new(), BTreeMap::new());
-    // The header.
+    // Skip the header.
     reader.skip_value()?;
     while let Some(kind) = reader.read_byte()? {
         if ![ACL_TOKEN, LEGACY_ACL, ACL_POLICY, ACL_ROLE].contains(&kind) {

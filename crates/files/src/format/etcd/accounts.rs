@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Each step doubles the time: 16 takes seconds. etcd's default is 10.
 const MAX_BCRYPT_COST: u32 = 16;
 const MAX_BCRYPT_KEY_BYTES: usize = 72;
-/// Of one bucket. A file with more is damaged by [`summarize_database`](super::summarize_database).
+/// The limit of records in one bucket. A file with more is damaged by [`summarize_database`](super::summarize_database).
 const MAX_RECORDS: usize = 100_000;
 
 /// `authpb.User`. It has no `Debug` that shows the hash.
@@ -145,7 +145,7 @@ mod tests {
 
     #[test]
     fn a_password_is_checked_only_against_a_hash_that_can_be() {
-        // From crypt(3).
+        // The hash is from crypt(3).
         let hash = "$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW";
         let accepts = |hash: &str, password: &str| Account::new(hash, &[]).accepts_password(password);
         assert_eq!(

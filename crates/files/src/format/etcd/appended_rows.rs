@@ -10,7 +10,7 @@ use prost::Message;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
 
-/// Of a lease that was gone before the shipper asked for it. Its keys must still expire, and a rebuild says how many they are.
+/// The TTL of a lease that was gone before the shipper asked for it. Its keys must still expire, and a rebuild says how many they are.
 pub const UNKNOWN_TTL_S: i64 = 60;
 
 /// The body of a [`ChangeKind::Lease`].
@@ -26,7 +26,7 @@ pub struct AppendedRows<W> {
     count: i64,
     /// By their key in the bucket: those of the snapshot, and those that new rows use.
     leases: BTreeMap<[u8; 8], Vec<u8>>,
-    /// Those of them that have no recorded TTL yet.
+    /// The leases that have no recorded TTL yet.
     unknown_leases: BTreeSet<i64>,
     /// The keys that were last put with such a lease.
     waiting_keys: BTreeMap<Vec<u8>, i64>,

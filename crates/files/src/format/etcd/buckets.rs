@@ -91,7 +91,7 @@ pub struct MemberRecord {
     /// Whether it only learns.
     #[serde(default)]
     pub is_learner: bool,
-    /// Its name; empty until it has started once.
+    /// The member's name; empty until it has started once.
     #[serde(default)]
     pub name: String,
     /// URLs on which clients reach it; empty until it has started once.
@@ -141,7 +141,7 @@ pub struct RolePermission {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub struct LeaseRecord {
     pub ttl: i64,
-    /// As last checkpointed; 0 when it never was.
+    /// The remaining TTL at the last checkpoint; 0 if there was none.
     pub remaining_ttl: i64,
 }
 

@@ -7,7 +7,7 @@ use crate::format::bbolt::{AppendError, Cursor, Database, GrowingDatabase, TreeB
 use crate::format::source::{Damage, Location};
 use std::io::Write;
 
-/// In the order of the bucket `meta`.
+/// The names are in the order of the bucket `meta`.
 const COMPACTION_RECORDS: [&[u8]; 2] = [b"finishedCompactRev", b"scheduledCompactRev"];
 
 /// Writes the copy to `output` from its first byte. Returns the meta pages, which belong at its beginning, and its length.

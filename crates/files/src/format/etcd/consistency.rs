@@ -23,7 +23,7 @@ pub enum Discrepancy {
     /// The membership that raft counts and the one of the `members` bucket have no member in common, as a restored database
     /// has before its first start.
     FreshlyRestored,
-    /// The same after the first start: servers write raft's membership only when it changes.
+    /// Like `FreshlyRestored`, but after the first start: servers write raft's membership only when it changes.
     RestoredAndStarted,
     /// The member whose log this is was removed from the cluster: its data must not become a new cluster.
     SelfRemoved { member: u64 },

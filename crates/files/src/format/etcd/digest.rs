@@ -17,14 +17,14 @@ pub enum SnapshotDigest {
     Absent,
     /// The digest is that of the content.
     Matches {
-        /// It, in hex.
+        /// The digest, in hex.
         sha256: String,
     },
     /// The content is not what was saved.
     Differs {
         /// In the file, in hex.
         stored: String,
-        /// Of the content, in hex.
+        /// The digest of the content, in hex.
         computed: String,
     },
 }

@@ -212,7 +212,7 @@ mod tests {
     }
 
     proptest! {
-        /// Also while a compaction is under way: rows that it will drop are still there.
+        /// The hashes are also equal while a compaction is under way: rows that it will drop are still there.
         #[test]
         fn equals_the_hash_of_a_server(
             steps in proptest::collection::vec((0u8..6, any::<bool>()), 1..60),

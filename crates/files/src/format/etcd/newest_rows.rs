@@ -35,7 +35,7 @@ pub(super) struct NewestRows<T> {
 
 /// What became of a row.
 pub(super) enum Insertion<T> {
-    /// Its key belongs to another pass.
+    /// The row's key belongs to another pass.
     Elsewhere,
     /// The first row of its key.
     Fresh,

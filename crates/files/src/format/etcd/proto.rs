@@ -26,7 +26,7 @@ impl<'a> FieldValue<'a> {
     }
 }
 
-/// Why bytes are no record of the kind that was expected.
+/// The reason why bytes are not a record of the expected kind.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::format) struct Malformed(pub(super) &'static str);
 

@@ -68,10 +68,10 @@ pub struct KeySpace {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 pub struct PrefixSize {
     pub live: u64,
-    /// Their bytes.
+    /// The size of the live keys.
     pub live_bytes: u64,
     pub revisions: u64,
-    /// Their bytes.
+    /// The size of all revisions.
     pub bytes: u64,
 }
 

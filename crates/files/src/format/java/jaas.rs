@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-/// Its options hold passwords, so it cannot be printed.
+/// The options of a module hold passwords, so it cannot be printed.
 pub struct LoginModule {
     pub section: String,
     pub class: String,

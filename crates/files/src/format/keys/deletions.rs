@@ -5,15 +5,15 @@ use std::collections::HashMap;
 
 /// The requests of one recursive deletion, or of one loop in a shell, follow each other within this time.
 const MAX_PAUSE_MS: i64 = 2000;
-/// The same where changes have no times: other clients write between two of those requests.
+/// The longest pause in positions, where changes have no times: other clients write between two of those requests.
 const MAX_PAUSE_POSITIONS: i64 = 16;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Deletion {
-    /// Its first event in the table.
+    /// The deletion's first event in the table.
     pub event: usize,
     pub keys: usize,
-    /// Those that were not created again.
+    /// The number of deleted keys that were not created again.
     pub missing: usize,
     /// Whether it has left none of the selected keys.
     leaves_nothing: bool,
@@ -40,7 +40,7 @@ impl Deletion {
         Deletion { event, keys: 0, missing: 0, leaves_nothing: false, last_event: event, is_batch: false }
     }
 
-    /// Of a burst in a namespace of Kubernetes.
+    /// Creates the deletion of a burst in a namespace of Kubernetes.
     pub fn between(event: usize, last_event: usize) -> Deletion {
         Deletion { last_event, ..Deletion::begin(event) }
     }
@@ -76,7 +76,7 @@ pub fn choose_deletion(table: &KeyTable, selector: &Selector) -> DeletionChoice 
     DeletionChoice::One { deletion, others: missing - deletion.missing, earlier }
 }
 
-/// In the order in which they have ended. Keys that end by themselves do not count.
+/// Lists the deletions in the order in which they have ended. Keys that end by themselves do not count.
 fn list_deletions(table: &KeyTable, selector: &Selector) -> Vec<Deletion> {
     let events = &table.events;
     let is_deletion =

@@ -22,9 +22,9 @@ use std::hash::{DefaultHasher, Hasher};
 pub struct KeyContent {
     #[serde(with = "super::base64::as_text")]
     pub value: Vec<u8>,
-    /// Consul only.
+    /// Only Consul has flags.
     pub flags: u64,
-    /// ZooKeeper only.
+    /// Only ZooKeeper has an ACL for each key.
     pub acl: Vec<AclEntry>,
     pub lifetime: Lifetime,
 }
@@ -63,7 +63,7 @@ pub struct KeyState {
     pub content: KeyContent,
     /// Bytes of the value.
     pub size: u64,
-    /// Of the value. It differs between releases, so no lasting file has it.
+    /// The digest of the value. It differs between releases, so no lasting file has it.
     pub digest: u64,
     /// Revision, raft index or zxid.
     pub created: i64,
@@ -92,7 +92,7 @@ impl KeyState {
             (value.to_vec(), value.len() as u64, hash_bytes(value));
     }
 
-    /// Also for states without their values.
+    /// Compares digests, so it also works for states without their values.
     pub fn has_content_of(&self, other: &KeyState) -> bool {
         (self.size, self.digest, self.content.flags) == (other.size, other.digest, other.content.flags)
             && is_same_acl(&self.content.acl, &other.content.acl)
@@ -153,7 +153,7 @@ pub fn decode_text(bytes: &[u8]) -> String {
     text
 }
 
-/// For one line of a message.
+/// Formats a key so that it fits on one line of a message.
 pub fn name_key(key: &[u8]) -> String {
     decode_text(key).replace('\n', "\\x0a")
 }

@@ -7,22 +7,22 @@ use std::collections::BTreeSet;
 
 /// Helm waits for hooks between two deletions.
 const MAX_PAUSE_MS: i64 = 10_000;
-/// The same where changes have no times: so many writes to other namespaces.
+/// The longest pause where changes have no times, as a number of writes to other namespaces.
 const MAX_PAUSE_POSITIONS: i64 = 16;
 
 /// Controllers create and delete these all the time, and none of them is restored.
 const TRANSIENT: [&str; 3] = ["pods", "events", "leases"];
-/// The same, but users also write them. Their creation ends no burst: a hook of Helm is a Job.
+/// Controllers create and delete these too, but so do users. Their creation ends no burst: a hook of Helm is a Job.
 const CHURNING: [&str; 5] =
     ["endpointslices", "services/endpoints", "replicasets", "controllerrevisions", "jobs"];
 
 /// Deletions of objects that follow each other closely.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Burst {
-    /// In the table.
+    /// The index of the burst's first event in the table.
     pub first_event: usize,
     pub last_event: usize,
-    /// Each as `RESOURCE/NAME`.
+    /// The objects, each as `RESOURCE/NAME`.
     pub objects: BTreeSet<String>,
 }
 

@@ -6,7 +6,7 @@ use crate::format::kubernetes_objects::ObjectKey;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Selector {
     Key(Vec<u8>),
-    /// In a tree: that node and all below it.
+    /// In a tree, a prefix selects that node and all nodes below it.
     Prefix(Vec<u8>),
     /// A namespace of Kubernetes, and its objects.
     Namespace(String),

@@ -16,7 +16,7 @@ pub type KeyMap = SpooledMap<KeyState>;
 pub struct Stamp {
     /// Revision, raft index or zxid.
     pub position: i64,
-    /// Since 1970.
+    /// Milliseconds since 1970.
     pub time_ms: Option<i64>,
     /// Only ZooKeeper records who has made a change.
     pub session: Option<u64>,

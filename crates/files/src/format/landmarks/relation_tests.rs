@@ -129,7 +129,7 @@ fn a_store_whose_keys_were_all_deleted_is_not_contained_in_an_older_one() {
     let old = fill("k", 3, "v");
     let mut emptied = old.clone();
     (0..3).for_each(|number| emptied.delete(&format!("k{number}")));
-    // As after a compaction.
+    // The store is as it would be after a compaction.
     let emptied = Landmarks { last_write: Some(0), ..emptied.to_landmarks() };
     assert!(!relate_both_ways(&to_backup(&old.to_landmarks()), &to_backup(&emptied)).supersedes());
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 const MOST_GROUPS: usize = 5;
 
-/// The largest first.
+/// Returns the groups of files, largest first.
 pub(super) fn group_files(listing: &str) -> Vec<FileGroup> {
     let mut groups = BTreeMap::<String, FileGroup>::new();
     for (size, path) in listing.lines().filter_map(|line| line.split_once("\t./")) {

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 const MAGIC: [u8; 4] = [0xca, 0xfe, 0xc0, 0xc0];
 const LITTLE_ENDIAN: u8 = 1;
 
-/// Those of 64 bits, from the output of `od -An -v -tx1`.
+/// Reads the 64-bit counters from the output of `od -An -v -tx1`.
 fn read_counters(dump: &str) -> Option<BTreeMap<String, u64>> {
     let bytes: Vec<u8> =
         dump.split_whitespace().map(|byte| u8::from_str_radix(byte, 16).ok()).collect::<Option<_>>()?;

@@ -45,7 +45,7 @@ impl<'a> ProcessFiles<'a> {
         procfs::parse_uptime(self.text("/proc/uptime").as_bytes())
     }
 
-    /// Of its control group and those above it, in version 2 or 1.
+    /// Lists the process's control group and those above it that have this file, in version 2 or 1.
     fn list_groups(&self, file: &'static str) -> impl Iterator<Item = &'a str> {
         self.0.keys().filter_map(move |path| path.strip_suffix(file))
     }

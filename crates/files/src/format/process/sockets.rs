@@ -39,7 +39,7 @@ impl SocketTable {
         }
     }
 
-    /// Without knowing which process has them.
+    /// Builds the table without knowing which process owns the sockets.
     pub fn from_rows(rows: &str) -> SocketTable {
         SocketTable { sockets: list_sockets(rows).collect(), own: BTreeSet::new() }
     }

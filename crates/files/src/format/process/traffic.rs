@@ -4,7 +4,7 @@ use super::ProcessFiles;
 use core::net::{IpAddr, SocketAddr};
 use std::collections::BTreeMap;
 
-/// Of one end of a connection.
+/// The traffic of one end of a connection.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 pub struct SocketTraffic {
     pub received_bytes: u64,
@@ -43,7 +43,7 @@ fn parse_listing(text: &str) -> Option<BTreeMap<Ends, SocketTraffic>> {
     Some(lines.windows(2).filter_map(parse).collect())
 }
 
-/// `[::ffff:10.0.0.1]:2181`, or `10.0.0.1%eth0:2181`.
+/// Parses an address such as `[::ffff:10.0.0.1]:2181` or `10.0.0.1%eth0:2181`.
 fn parse_address(text: &str) -> Option<SocketAddr> {
     let (host, port) = text.rsplit_once(':')?;
     let host: IpAddr = host.split('%').next()?.trim_matches(['[', ']']).parse().ok()?;

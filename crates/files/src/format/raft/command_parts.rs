@@ -26,7 +26,7 @@ pub(in crate::format) enum Command {
 
 #[derive(Default)]
 pub(in crate::format) struct CommandParts {
-    /// By term and command: the index of each part.
+    /// The index of each part, by term and command.
     waiting: HashMap<(u64, u64), BTreeMap<u32, u64>>,
 }
 

@@ -15,7 +15,7 @@ const MAX_CANDIDATE_BYTES: usize = 256;
 pub(in crate::format) const COORDINATES: u8 = 6;
 /// Longer commands are cut; by default a value has at most 512 KiB.
 pub(super) const MAX_COMMAND_BYTES: usize = 4 << 20;
-/// Those of a part of a command have about 20.
+/// The extensions of a command part have about 20 bytes.
 pub(super) const MAX_EXTENSION_BYTES: usize = 256;
 /// Key changes that are listed.
 const MAX_CHANGES: usize = 64;
@@ -85,7 +85,7 @@ pub(in crate::format) struct NewEntry {
     pub(in crate::format) command: Vec<u8>,
 }
 
-/// By the first eight bytes of the extensions of an entry. Only parts and checkpoints have any.
+/// Decides by the first eight bytes of the extensions of an entry. Only parts and checkpoints have any.
 pub(super) fn is_command_part(extensions: &[u8]) -> bool {
     !extensions.is_empty() && !extensions.starts_with(&CHECKPOINT_MAGIC)
 }

@@ -92,7 +92,7 @@ pub fn read_log_store(store: &LogStore<'_>, snapshot_index: u64) -> (ConsulLog, 
     read_log_entries(store, snapshot_index, &mut |_| {})
 }
 
-/// The same; `each` sees the entries after the snapshot, in order.
+/// Reads the log, and calls `each` for the entries after the snapshot, in order.
 pub(in crate::format) fn read_log_entries(
     store: &LogStore<'_>,
     snapshot_index: u64,

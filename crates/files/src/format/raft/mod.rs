@@ -22,5 +22,5 @@ pub const META_FILE: &str = "meta.json";
 pub const STATE_FILE: &str = "state.bin";
 /// The SHA-256 of the other two files.
 pub const SUMS_FILE: &str = "SHA256SUMS";
-/// Only in snapshots of Vault.
+/// Only snapshots of Vault have this file.
 pub(super) const SEALED_SUMS_FILE: &str = "SHA256SUMS.sealed";

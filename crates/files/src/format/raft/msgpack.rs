@@ -185,7 +185,7 @@ impl<'i> MsgpackReader<'i> {
         }
     }
 
-    /// The same as text; empty for any other value.
+    /// Like `read_bytes`, but returns text; empty for any other value.
     pub(in crate::format) fn read_text(&mut self, most: usize) -> Result<String, MsgpackError> {
         let bytes = self.read_bytes(most)?.unwrap_or_default();
         Ok(String::from_utf8_lossy(&bytes).into_owned())

@@ -6,7 +6,7 @@ use super::{META_FILE, SEALED_SUMS_FILE, STATE_FILE};
 use rmp::Marker;
 use std::io::Read;
 
-/// So many bytes of `state.bin` decide.
+/// This many bytes at the start of `state.bin` identify the product.
 pub(in crate::format) const STATE_HEAD_BYTES: u64 = 64;
 
 /// The id of every snapshot of Vault (physical/raft/snapshot.go).

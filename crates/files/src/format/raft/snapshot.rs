@@ -29,10 +29,10 @@ impl SnapshotName {
     }
 }
 
-/// `meta.json`.
+/// The content of `meta.json`.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct SnapshotMeta {
-    /// Of the format: 1 since raft protocol 1.
+    /// The version of the format: 1 since raft protocol 1.
     pub version: u64,
     /// `TERM-INDEX-MILLISECONDS`, as the directory is called.
     pub id: String,

@@ -20,9 +20,9 @@ pub struct StoredAccess {
     pub tokens: BTreeSet<Vec<u8>>,
     /// By name, a checksum of the encrypted policy. Writing the same rules again changes it too.
     pub policies: BTreeMap<String, u32>,
-    /// The same of the entries of auth methods, by a checksum of their path.
+    /// The checksums of the entries of auth methods, by a checksum of their path.
     pub logins: BTreeMap<u64, u32>,
-    /// The same of leases. A renewal writes its lease again.
+    /// The checksums of the leases. A renewal writes its lease again.
     pub leases: BTreeMap<u64, u32>,
 }
 

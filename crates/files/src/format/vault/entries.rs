@@ -27,7 +27,7 @@ const HOUSEKEEPING: [&str; 14] = [
     "core/raft/autopilot/state",
     "core/keyring",
     "core/master",
-    // The same, in OpenBao.
+    // OpenBao's name for `core/master`.
     "core/root-key",
     "core/versions/",
     "core/seal-gen-info",
@@ -70,7 +70,7 @@ pub(super) struct EntryTally {
     prefixes: PrefixTally,
     fingerprint: Sha256,
     has_keyring: bool,
-    /// By which two states are known to be of one cluster.
+    /// Two states with the same origin are known to be of one cluster.
     origin: Option<u32>,
 }
 

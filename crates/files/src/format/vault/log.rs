@@ -95,7 +95,7 @@ pub fn play_back_entries(store: &LogStore<'_>, after: u64, each: &mut dyn FnMut(
     read_log_entries(store, after, &mut |entry| each(describe_entry(entry, |path| path))).1
 }
 
-/// Those of them that can be read while a server writes, in no order, and without the names of secrets.
+/// Visits the log entries that can be read while a server writes, in no order, and without the names of secrets.
 pub fn scan_recent_entries(store: &LogStore<'_>, after: u64, each: &mut dyn FnMut(ConsulEntry)) {
     scan_log_entries(store, after, &mut |entry| each(describe_entry(entry, shorten_path)));
 }

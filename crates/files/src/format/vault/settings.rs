@@ -26,12 +26,12 @@ pub struct VaultSettings {
 /// The settings of one seal service.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct SealBlock {
-    /// Such as `transit`.
+    /// The type of the seal, such as `transit`.
     pub kind: String,
     pub values: BTreeMap<String, String>,
 }
 
-/// Its values can be credentials.
+/// The values of a seal block can be credentials, so they are not printed.
 impl std::fmt::Debug for SealBlock {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("SealBlock").field("kind", &self.kind).finish_non_exhaustive()
@@ -51,7 +51,7 @@ pub struct TcpListener {
     pub uses_tls: bool,
     pub cert_file: Option<String>,
     pub key_file: Option<String>,
-    /// Only if it requires a certificate.
+    /// The CA file is set only if the listener requires a client certificate.
     pub client_ca_file: Option<String>,
 }
 
@@ -65,7 +65,7 @@ pub struct JoinTarget {
 
 #[derive(Default)]
 struct Block {
-    /// With those of the blocks around it.
+    /// The names of this block and of the blocks around it.
     names: Vec<String>,
     values: BTreeMap<String, String>,
 }

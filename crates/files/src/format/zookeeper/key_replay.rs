@@ -26,7 +26,7 @@ const CREATE_CONTAINER: i32 = 19;
 const DELETE_CONTAINER: i32 = 20;
 const CREATE_TTL: i32 = 21;
 
-/// By the field `ephemeralOwner` (EphemeralType.java).
+/// Decodes the field `ephemeralOwner` (EphemeralType.java).
 pub fn decode_lifetime(owner: i64) -> Lifetime {
     match owner {
         0 => Lifetime::Persistent,

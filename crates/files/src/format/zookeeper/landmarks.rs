@@ -61,8 +61,8 @@ fn to_trail_entry(record: &LogRecord) -> TrailEntry {
     }
 }
 
-/// For a transaction before the snapshot. It shows a fork, and proves nothing else: the admin command `restore` undoes transactions,
-/// and leaves them in the log.
+/// Traces a transaction before the snapshot. It shows a fork, and proves nothing else: the admin command `restore` undoes transactions, and
+/// leaves them in the log.
 pub fn trace_old_transaction(sampler: &mut LandmarkSampler, record: &LogRecord) {
     trace_transaction(sampler, record);
     sampler.trail.doubtful_until = record.header.zxid.0;
@@ -135,7 +135,7 @@ fn sample_operation(sampler: &mut LandmarkSampler, operation: &TxnOperation, hea
             sampler.delete(key);
         }
         TxnKind::SetAcl => sampler.has_other_data = true,
-        // One that fails changes nothing.
+        // A multi that fails changes nothing.
         TxnKind::Multi if operation.parts.iter().all(|part| part.kind != TxnKind::Error) => {
             operation.parts.iter().for_each(|part| sample_operation(sampler, part, header));
         }

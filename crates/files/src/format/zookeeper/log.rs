@@ -34,7 +34,7 @@ pub enum LogHeader {
     Empty,
 }
 
-/// A complete record.
+/// A complete record of the transaction log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LogRecord {
     pub offset: u64,

@@ -61,7 +61,7 @@ fn apply_operation(operation: &TxnOperation, written: (i64, i64), take: &mut Nod
         | TxnKind::SetData
         | TxnKind::Reconfig => take(&operation.path, Some(written)),
         TxnKind::Delete | TxnKind::DeleteContainer => take(&operation.path, None),
-        // One that fails changes nothing.
+        // A multi that fails changes nothing.
         TxnKind::Multi if operation.parts.iter().all(|part| part.kind != TxnKind::Error) => {
             operation.parts.iter().for_each(|part| apply_operation(part, written, take));
         }

@@ -9,7 +9,8 @@ pub fn parse_settings(text: &str) -> BTreeMap<String, String> {
     list_settings(text).map(|(key, value)| redact_setting(&key, &value)).collect()
 }
 
-/// The same, but a space after the last port of a server line is kept: the server does not trim these lines, and cannot read that port.
+/// Like `parse_settings`, but a space after the last port of a server line is kept: the server does not trim these lines, and cannot read
+/// that port.
 pub fn parse_start_settings(text: &str) -> BTreeMap<String, String> {
     let mut settings = parse_settings(text);
     let lines: BTreeMap<String, String> =
@@ -20,7 +21,7 @@ pub fn parse_start_settings(text: &str) -> BTreeMap<String, String> {
     settings
 }
 
-/// With secrets. The server trims what Java has read.
+/// Lists the settings, including secrets. The server trims what Java has read.
 pub fn list_settings(text: &str) -> impl Iterator<Item = (String, String)> {
     let trim = |text: String| text.trim_matches(|c| c <= ' ').to_owned();
     parse_properties(text).map(move |(key, value)| (trim(key), trim(value)))

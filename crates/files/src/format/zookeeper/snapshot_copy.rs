@@ -14,7 +14,7 @@ pub(super) fn to_io_error(damage: Damage) -> io::Error {
 pub(super) struct SnapshotCopy<'a> {
     pub(super) input: SnapshotReader<'a>,
     to: &'a mut dyn Write,
-    /// Of everything that was written.
+    /// The checksum of everything that was written.
     sum: Adler32,
 }
 

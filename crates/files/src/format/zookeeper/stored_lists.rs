@@ -15,7 +15,7 @@ use std::io::{self, Write};
 use std::ops::Range;
 
 const COPY_BYTES: u64 = 64 << 10;
-/// Of a path or a value, before its bytes.
+/// The size of the length that precedes a path or a value.
 const LENGTH_BYTES: usize = 4;
 /// From the start of the node, or from the end of the header of its transaction.
 const VALUE_OFFSET: usize = LENGTH_BYTES + CONFIG_PATH.len();
@@ -92,7 +92,7 @@ impl StoredLists {
     }
 }
 
-/// Its transaction, divided around the value.
+/// The transaction of a reconfiguration, split around its value.
 struct ReconfigRecord {
     before: Vec<u8>,
     text: Vec<u8>,

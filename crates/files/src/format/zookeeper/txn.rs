@@ -23,7 +23,6 @@ pub struct TxnHeader {
 /// Length of a header.
 pub(super) const TXN_HEADER_BYTES: usize = 32;
 
-/// A transaction.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Txn {
     pub header: TxnHeader,
@@ -54,7 +53,7 @@ pub struct TxnOperation {
     pub more_parts: usize,
     /// Error code, timeout or time to live in milliseconds, depending on the type.
     pub number: Option<i64>,
-    /// Of a new node: how many children its parent has had, with this one (`parentCVersion`).
+    /// For a new node: how many children its parent has had, with this one (`parentCVersion`).
     pub nth_child: Option<i32>,
     /// The ACL that the node gets; `None` also for `world:anyone` with all rights.
     pub acl: Option<TxnAcl>,
@@ -69,7 +68,6 @@ pub struct TxnAcl {
     pub version: i32,
 }
 
-/// Types of transactions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TxnKind {
     CreateSession,
@@ -95,7 +93,7 @@ pub enum TxnKind {
     /// All operations or none.
     Multi,
     Error,
-    /// Of an unknown type.
+    /// A transaction of an unknown type.
     Unknown,
 }
 

@@ -6,7 +6,7 @@ use crate::format::kubernetes::{REGISTRY_PREFIXES, ValueEncoding, count_value, d
 use std::collections::HashMap;
 use std::hash::BuildHasher;
 
-/// About 15 MB.
+/// This many secrets take about 15 MB.
 const MAX_SECRETS: usize = 100_000;
 
 #[derive(Default)]

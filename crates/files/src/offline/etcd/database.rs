@@ -103,7 +103,7 @@ pub fn verify_open_snapshot(source: &FileSource, digest: ComputedDigest) -> Resu
     verify_beside(source, || Some(Ok(digest)))
 }
 
-/// The same, while another thread computes the digest.
+/// Verifies a database while another thread computes the digest.
 pub(super) fn verify_beside(
     source: &FileSource,
     digest: impl FnOnce() -> Option<Result<ComputedDigest, Damage>> + Send,

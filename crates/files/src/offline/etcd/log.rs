@@ -19,9 +19,9 @@ use std::time::Duration;
 
 /// Listed entries that are not in the database.
 const MAX_TAIL_ENTRIES: usize = 1000;
-/// Their maximum size in bytes.
+/// The size limit of those listed entries together.
 const MAX_TAIL_BYTES: usize = 4 << 20;
-/// Listed membership changes.
+/// At most this many membership changes are listed.
 const MAX_MEMBERSHIP_CHANGES: usize = 10_000;
 /// Between two reads of the log of a running server, which has finished its write by then.
 const RETRY_PAUSE: Duration = Duration::from_millis(20);

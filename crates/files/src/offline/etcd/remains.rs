@@ -16,7 +16,7 @@ use std::path::Path;
 /// The files of one member, or one database or snapshot.
 #[derive(Default)]
 pub struct EtcdMemberFiles {
-    /// Also a snapshot that was received and not installed.
+    /// The databases include a snapshot that was received and not installed.
     pub databases: Vec<FileSource>,
     log: Vec<LogFile>,
     pub snap: Option<SnapFile>,
@@ -26,7 +26,7 @@ pub struct EtcdMemberFiles {
 impl EtcdMemberFiles {
     pub fn open(path: &Path, wal_dir: Option<&Path>) -> Result<EtcdMemberFiles, Unrecognised> {
         let kind = match recognise_etcd_path(path) {
-            // Its first pages may be the damage.
+            // The damage may be in the first pages of the file.
             Err(Unrecognised::Other { .. }) if matches!(read_signature(path), Ok(Signature::Unknown)) => {
                 EtcdPath::Database(path.to_owned())
             }

@@ -20,9 +20,9 @@ const MAX_SMALL_FILE_BYTES: u64 = 4096;
 /// The files of a server.
 #[derive(Default)]
 pub(super) struct ZookeeperLayout {
-    /// Newest first.
+    /// The snapshots, newest first.
     pub(super) snapshots: Vec<(Zxid, PathBuf)>,
-    /// Oldest first.
+    /// The logs, oldest first.
     pub(super) logs: Vec<(Zxid, PathBuf)>,
     pub(super) myid: Option<String>,
     pub(super) epochs: EpochFiles,
@@ -32,7 +32,7 @@ pub(super) struct ZookeeperLayout {
     pub(super) has_log_dir: bool,
     /// The files are directly in the data directory, where a server does not read them.
     pub(super) data_ignored: bool,
-    /// The same for the logs in the `dataLogDir`.
+    /// The logs are directly in the `dataLogDir`, where a server does not read them.
     pub(super) logs_ignored: bool,
 }
 
@@ -94,7 +94,7 @@ impl ZookeeperLayout {
     }
 }
 
-/// Also through a link or a mount. The server compares only the names.
+/// Recognizes the directory also through a link or a mount. The server compares only the names.
 fn is_same_directory(one: &Path, other: &Path) -> bool {
     let identify = |dir: &Path| std::fs::metadata(dir).ok().map(|about| (about.dev(), about.ino()));
     identify(one).is_some_and(|one| Some(one) == identify(other))

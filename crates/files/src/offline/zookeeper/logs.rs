@@ -23,7 +23,7 @@ pub(super) struct ReadLog {
     pub(super) last: Option<Zxid>,
     /// Servers do not start when they read the damage in it.
     pub(super) refused: bool,
-    /// The same for servers before 3.9.3 (ZOOKEEPER-2332).
+    /// Like `refused`, for servers before 3.9.3 (ZOOKEEPER-2332).
     pub(super) refused_before_3_9_3: bool,
     /// Records follow after damage that servers treat as the end.
     pub(super) cut: bool,

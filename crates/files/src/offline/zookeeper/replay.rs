@@ -114,7 +114,7 @@ struct StartReplay {
     ended_at: Option<Zxid>,
     /// The last file that was read.
     file: String,
-    /// Of the first node that was created directly below the root: how many there have been, with this one.
+    /// For the first node that was created directly below the root: how many there have been, including this one.
     first_of_root: Option<i32>,
     /// Whether a server stops at the damage of a log, and so never reaches a gap.
     has_refused_log: bool,
@@ -304,7 +304,7 @@ impl StartReplay {
     }
 }
 
-/// Of two logs with one number, a server reads either or both: it ignores what follows the number in the name.
+/// If two logs have the same number, a server reads either or both: it ignores what follows the number in the name.
 fn report_copied_logs(layout: &ZookeeperLayout, reading: &mut FileReader) {
     for pair in layout.logs.windows(2).filter(|pair| pair[0].0 == pair[1].0) {
         let log = file_name(&pair[0].1);

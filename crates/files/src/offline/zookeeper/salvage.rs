@@ -49,7 +49,7 @@ pub fn find_zookeeper_remains(
 struct Run {
     remains: ZookeeperRemains,
     first_of_root: Option<i32>,
-    /// Of the tree after the last record.
+    /// The digest of the tree after the last record.
     digest: Option<TxnDigest>,
     /// Whether something was unreadable since the last record.
     is_after_damage: bool,

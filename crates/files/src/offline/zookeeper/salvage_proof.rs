@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 #[derive(Default)]
 struct Chain {
     last: Zxid,
-    /// Of the whole tree, as the server has recorded it.
+    /// The digest of the whole tree, as the server has recorded it.
     digest: Option<u64>,
     /// The snapshot has parts of the transactions up to this one, so all of them are needed, and all were committed.
     applied: Zxid,

@@ -55,7 +55,7 @@ pub(super) struct LoadedSnapshot {
     pub(super) needs_log_search: bool,
     /// Zxid of the oldest snapshot that was read and is whole.
     pub(super) oldest: Zxid,
-    /// Of each such snapshot: its zxid, and how many nodes had been created below the root.
+    /// For each such snapshot: its zxid, and how many nodes had been created below the root.
     pub(super) roots: Vec<(Zxid, i32)>,
     pub(super) sampler: LandmarkSampler,
 }

@@ -15,7 +15,7 @@ use prost::Message;
 use std::collections::BTreeMap;
 
 const ROOT: &str = "root";
-/// etcd's default.
+/// The default bcrypt cost of etcd.
 const BCRYPT_COST: u32 = 10;
 const MAX_BCRYPT_KEY_BYTES: usize = 72;
 const BCRYPT_BASE64: GeneralPurpose = GeneralPurpose::new(&base64::alphabet::BCRYPT, NO_PAD);
@@ -106,14 +106,14 @@ pub(super) struct Access {
     revision: u64,
     users: BTreeMap<Vec<u8>, User>,
     roles: BTreeMap<Vec<u8>, Role>,
-    /// Member and kind.
+    /// The member id and the kind of each alarm.
     alarms: Vec<(u64, i32)>,
-    /// By user. Up to 3.4 the log has these, and each server hashes them with a salt of its own.
+    /// The password of each user. Up to 3.4 the log has these, and each server hashes them with a salt of its own.
     passwords: BTreeMap<Vec<u8>, String>,
 }
 
 impl Default for Access {
-    /// Of a new cluster.
+    /// The access settings of a new cluster.
     fn default() -> Access {
         let (users, roles, alarms, passwords) = Default::default();
         Access { is_enabled: false, revision: 1, users, roles, alarms, passwords }

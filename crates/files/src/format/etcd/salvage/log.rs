@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 #[derive(Default, Clone)]
 pub(super) struct JoinedLog<'s> {
     pub(super) identity: Option<LogIdentity>,
-    /// By index. Some may be missing in between.
+    /// The entries, sorted by index. Some may be missing in between.
     pub(super) entries: Vec<RescuedEntry<'s>>,
     pub(super) commit: u64,
     /// Whether its first entry was applied to an empty store.
@@ -126,7 +126,7 @@ impl<'s> JoinedLog<'s> {
         self.entries.last().map_or(0, |last| last.index)
     }
 
-    /// Those that are there, after the one index and up to the other.
+    /// Returns the entries that are present with an index above `after` and up to `until`.
     pub(super) fn between(&self, after: u64, until: u64) -> &[RescuedEntry<'s>] {
         let position = |index: u64| self.entries.partition_point(|entry| entry.index <= index);
         &self.entries[position(after)..position(until.max(after))]

@@ -67,7 +67,7 @@ pub enum EtcdSalvageError {
 /// What the readers have found, before any guess.
 struct Remains<'s> {
     databases: Vec<RemainingDatabase<'s>>,
-    /// As `databases`.
+    /// The pages of each file, in the order of `databases`.
     files: Vec<FilePages<'s>>,
     log: JoinedLog<'s>,
     requests: SideRequests,

@@ -62,7 +62,7 @@ pub(super) fn list_within(
         .take_while(|part| part.low < part.high)
 }
 
-/// Length and CRC-32C.
+/// The length and the CRC-32C of a value.
 pub(super) type ValueDigest = (u32, u32);
 
 pub(super) fn digest_value(value: &[u8]) -> ValueDigest {
@@ -113,11 +113,11 @@ impl BucketList {
 #[derive(Clone)]
 pub(super) struct FilePages<'s> {
     pub(super) pages: LoosePages<'s>,
-    /// By page.
+    /// The leaves, sorted by page.
     pub(super) leaves: Vec<Leaf>,
     /// The first revision and the page of each child.
     pub(super) branches: BTreeMap<u64, Vec<(Revision, u64)>>,
-    /// The newest first.
+    /// The bucket lists, newest first.
     pub(super) lists: Vec<BucketList>,
     pub(super) rows: u64,
     /// The revisions of the empty rows with which a restore has raised the revision.
@@ -190,7 +190,7 @@ pub(super) fn parse_row_key(key: &[u8]) -> Option<Revision> {
     key.get(..17).filter(|_| key.len() <= 18).and_then(Revision::parse).filter(is_plausible)
 }
 
-/// So that arithmetic on revisions cannot overflow. A recovery raises them by far less.
+/// Bounds revisions, so that arithmetic on them cannot overflow. A recovery raises them by far less.
 pub(super) fn is_plausible(revision: &Revision) -> bool {
     (0..1 << 60).contains(&revision.main) && (0..1 << 32).contains(&revision.sub)
 }

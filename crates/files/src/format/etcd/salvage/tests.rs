@@ -93,7 +93,7 @@ fn no_floor_replays_wrongly_after_a_gap_in_a_log_that_begins_empty() {
 fn no_fault_of_the_rebuilding_is_called_complete() {
     let [database, mut log] =
         unpack_files(include_bytes!("../../../../../../tests/data/etcd/behind-its-log.tgz"));
-    // As a server has allocated it.
+    // Give the log the size that a server allocates.
     log.resize(64_000_000, 0);
     let (remains, evidence) = read_files(&database, &log);
     let (outcome, verdict) = rebuild_and_check(&remains, &evidence).expect("an outcome");

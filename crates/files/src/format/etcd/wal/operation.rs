@@ -69,7 +69,7 @@ pub enum EntryOperation {
     Alarm {
         /// `read`, `raise` or `disarm`.
         action: &'static str,
-        /// Of this member; 0 for all.
+        /// The id of the member; 0 for all members.
         member: u64,
         /// `NOSPACE`, `CORRUPT`, or a number.
         alarm: String,
@@ -85,7 +85,7 @@ pub enum EntryOperation {
     },
     /// The version that all members speak is set.
     ClusterVersion {
-        /// Such as "3.6.0".
+        /// A version, such as "3.6.0".
         version: String,
     },
     /// A member publishes its name and client URLs.
@@ -106,7 +106,7 @@ pub enum EntryOperation {
     /// A request of the v2 API; etcd up to 3.5 writes its own membership this way.
     V2 {
         method: String,
-        /// Such as /0/members/….
+        /// A path, such as /0/members/….
         path: String,
         value_bytes: u64,
     },

@@ -9,7 +9,7 @@ use serde::Serialize;
 /// A file of the log.
 #[derive(Clone, Copy)]
 pub struct LogSegment<'s> {
-    /// Its number, from its name. Consecutive.
+    /// The segment's number, from its file name. The numbers are consecutive.
     pub sequence: u64,
     /// Index of its first entry, from its name; 0 for the first file.
     pub first_index: u64,
@@ -33,7 +33,7 @@ pub struct RecordPosition {
     pub segment: u64,
     /// Offset of its frame in that file.
     pub offset: u64,
-    /// Its number among all records read, from 0.
+    /// The record's number among all records read, from 0.
     pub ordinal: u64,
 }
 
@@ -47,9 +47,9 @@ pub enum WalEnding {
         /// Bytes behind, all zero. 0 means that the file ends with the record: it was never preallocated, or cut.
         room: u64,
     },
-    /// In a record that a crash tore. etcd cuts it off at start.
+    /// The log ends in a record that a crash tore. etcd cuts it off at start.
     Torn(TornRecord),
-    /// In damage: what stands behind cannot be trusted.
+    /// The log ends in damage: nothing after it can be trusted.
     Damaged(Damage),
 }
 
@@ -116,7 +116,7 @@ impl<'a, 's> WalReader<'a, 's> {
         Some((position, WalRecord::parse(&raw).ok()?))
     }
 
-    /// The same, as it stands in its frame.
+    /// Returns the next record undecoded, as it is in its frame.
     pub(super) fn next_raw_record(&mut self) -> Option<(RecordPosition, RawRecord<'_>)> {
         if self.ending.is_some() {
             return None;

@@ -78,7 +78,7 @@ pub(in crate::format::etcd) struct EmptyMessage {}
 pub(in crate::format::etcd) struct Header {
     #[prost(string, tag = "2")]
     pub(in crate::format::etcd) username: String,
-    /// Of the users and roles when the request was authenticated.
+    /// The revision of the users and roles when the request was authenticated.
     #[prost(uint64, tag = "3")]
     pub(in crate::format::etcd) auth_revision: u64,
 }
@@ -90,10 +90,10 @@ pub(in crate::format::etcd) struct KeyRange {
     pub(in crate::format::etcd) key: Vec<u8>,
     #[prost(bytes = "vec", tag = "2")]
     pub(in crate::format::etcd) range_end: Vec<u8>,
-    /// Of a deletion. A read has its limit here.
+    /// This field belongs to a deletion. A read has its limit here.
     #[prost(int64, tag = "3")]
     pub(in crate::format::etcd) returns_previous: i64,
-    /// Of a read; 0 for the present.
+    /// The revision of a read; 0 for the current one.
     #[prost(int64, tag = "4")]
     pub(in crate::format::etcd) revision: i64,
 }

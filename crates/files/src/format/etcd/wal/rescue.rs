@@ -11,7 +11,7 @@ use crate::format::source::{Damage, Source, read_exact};
 const ALIGNMENT: u64 = 8;
 /// A server allocates so much for a new file, and shortens it only when it begins the next one.
 const SEGMENT_BYTES: u64 = 64_000_000;
-/// So that arithmetic on indexes cannot overflow.
+/// This bound keeps arithmetic on indexes from overflowing.
 const MAX_INDEX: u64 = 1 << 60;
 /// Bytes of records that are tried in vain in one file. Only crafted bytes claim so many.
 const MAX_TRIED_BYTES: u64 = 1 << 30;

@@ -4,7 +4,6 @@ use crate::format::bbolt::{Cursor, Database};
 use crate::format::source::{Damage, Location};
 use serde::{Deserialize, Serialize};
 
-/// Its name.
 pub const WAL_META_FILE: &str = "wal-meta.db";
 /// The bucket and the key of the list. The library's README has another name for the bucket.
 pub(super) const LIST_BUCKET: &[u8] = b"wal-meta";
@@ -17,7 +16,7 @@ pub(super) const BINARY_CODEC: u64 = 1;
 pub(super) const NOT_SEALED: &str = "0001-01-01T00:00:00Z";
 /// Consul's default and largest size of a segment.
 pub(super) const SEGMENT_BYTES: u64 = 64 << 20;
-/// About 20,000 segments.
+/// This size is enough for about 20,000 segments.
 const MAX_LIST_BYTES: usize = 4 << 20;
 
 /// The segments of a log, the oldest first.
@@ -34,7 +33,7 @@ pub struct SegmentList {
 pub(super) struct SegmentInfo {
     #[serde(rename = "ID")]
     pub(super) id: u64,
-    /// Of the first entry in the file.
+    /// The index of the first entry in the file.
     pub(super) base_index: u64,
     /// Entries outside of these two were deleted, and are still in the file.
     pub(super) min_index: u64,

@@ -73,7 +73,7 @@ impl<'s> Wal<'s> {
         Ok(None)
     }
 
-    /// Also term and index of the last entry.
+    /// Returns the term and index of the last entry, and the end of the segment.
     fn read_end(&self, info: &SegmentInfo) -> Result<(Option<(u64, u64)>, SegmentEnd), Damage> {
         let Some(source) = self.open_segment(info)? else { return Ok((None, SegmentEnd::default())) };
         let mut last = None;

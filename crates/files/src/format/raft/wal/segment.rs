@@ -17,7 +17,7 @@ const MAX_LATER_BATCH_TRIES: usize = 16;
 pub(super) struct SegmentEnd {
     /// 0 without a commit.
     pub(super) bytes: u64,
-    /// Also those that were deleted.
+    /// The number of entries, including deleted ones.
     pub(super) entries: u64,
     /// A server writes this before it notes in the list that the segment is sealed.
     pub(super) index_start: Option<u64>,

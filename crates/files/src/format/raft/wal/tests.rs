@@ -15,7 +15,7 @@ use std::io::Read;
 
 const SIZE_LIMIT: usize = 1024;
 
-/// Term and command.
+/// The term and the command of an entry.
 type Entry = (u64, Vec<u8>);
 
 #[derive(Debug, Clone)]
@@ -30,9 +30,9 @@ enum Change {
 #[derive(Debug, Clone, Default)]
 struct TestWal {
     list: SegmentList,
-    /// Without the zeros at their ends.
+    /// The content of each file, without its trailing zeros.
     files: BTreeMap<String, Vec<u8>>,
-    /// Of the entries in the last file.
+    /// The offsets of the entries in the last file.
     offsets: Vec<u32>,
     term: u64,
     /// The right answer, by index.

@@ -11,7 +11,7 @@ use prost::Message;
 use std::collections::HashSet;
 
 pub(super) struct LoggedWrites {
-    /// Its puts and deletions.
+    /// The puts and deletions.
     pub(super) operations: Vec<LogOperation>,
     pub(super) is_transaction: bool,
 }
@@ -44,7 +44,7 @@ pub(super) struct Base {
 /// What a scan of all pages finds.
 #[derive(Default)]
 pub(super) struct PageSurvey {
-    /// Ascending.
+    /// The page ids of the leaves, in ascending order.
     pub(super) leaves: Vec<u64>,
     lists: Vec<u64>,
     /// Page and element of each record that has a page of zeros. Vault's values are encrypted, so that is damage.
@@ -69,7 +69,7 @@ impl PageSurvey {
         survey
     }
 
-    /// Those of the meta pages, and the newest on any page. The pages of an older one may have been used again for the same keys.
+    /// Lists the trees of the meta pages, and the newest on any page. The pages of an older one may have been used again for the same keys.
     pub(super) fn list_trees(&self, pages: &LoosePages<'_>) -> impl Iterator<Item = u64> {
         let applied =
             |list: &u64| read_position(&pages.with_root(*list)).map_or(0, |position| position.index);

@@ -6,7 +6,7 @@ use std::path::Path;
 
 /// A server's: begun and ended at 0x8e.
 const SNAPSHOT: &[u8] = include_bytes!("../../../../../../tests/data/zookeeper/snapshot.8e");
-/// Of the same server: 0x1 to 0x8f.
+/// A log of the same server, with zxids 0x1 to 0x8f.
 const LOG: &[u8] = include_bytes!("../../../../../../tests/data/zookeeper/log.1");
 
 /// Reads a data directory whose `version-2` has these files.

@@ -34,7 +34,7 @@ pub(super) struct Gate<'a> {
     log: &'a JoinedLog<'a>,
     requests: &'a SideRequests,
     moments: &'a BTreeMap<u64, Moment>,
-    /// Of the entry that was applied last.
+    /// The index of the entry that was applied last.
     index: u64,
     pub(super) access: Option<Access>,
     leases: HashMap<i64, Lease>,
@@ -52,7 +52,7 @@ impl<'a> Gate<'a> {
         Gate { log, requests, moments, index: 0, access, leases: HashMap::new(), has_all_leases }
     }
 
-    /// To the moment after this entry.
+    /// Moves the gate to the moment after this entry.
     pub(super) fn move_to(&mut self, index: u64) {
         if std::mem::replace(&mut self.index, index) != index {
             (self.access, self.leases, self.has_all_leases) = (None, HashMap::new(), false);

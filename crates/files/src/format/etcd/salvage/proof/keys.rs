@@ -57,9 +57,9 @@ pub(super) type Finding = (Option<Value>, Option<Doubt>);
 
 #[derive(Default)]
 pub(super) struct Keys {
-    /// Those that exist, or may.
+    /// The keys that exist, or may exist.
     pub(super) open: BTreeMap<Box<[u8]>, Key>,
-    /// With the revision since which they are gone. A range passes over none of them.
+    /// The deleted keys, with the revision since which they are gone. A range passes over none of them.
     deleted: HashMap<Box<[u8]>, i64>,
     by_lease: BTreeSet<(i64, Box<[u8]>)>,
     /// The last revision of which neither all rows nor the request are known. Any older key may have changed there.

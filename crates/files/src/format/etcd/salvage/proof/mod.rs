@@ -46,7 +46,7 @@ struct Lists {
     moments: BTreeMap<u64, Moment>,
     /// Ascending: where the newest one of each file ends.
     ends: Vec<Tie>,
-    /// Of the newest one; none if they are not known.
+    /// The voters of the newest list; empty if they are not known.
     voters: Vec<u64>,
 }
 

@@ -115,7 +115,7 @@ impl Store<'_> {
         (has_key || are_all && found.iter().all(|(_, (_, doubt))| doubt.is_none())).then_some(has_key)
     }
 
-    /// Also says whether there can be no others.
+    /// Returns the keys in the span, and whether it is certain that there are no others.
     fn find_in_span<'k>(&'k self, span: KeySpan<'k>) -> (Vec<(&'k [u8], Finding)>, bool) {
         if span.range_end.is_empty() {
             return (vec![(span.key, self.keys.find(span.key, self.now))], true);

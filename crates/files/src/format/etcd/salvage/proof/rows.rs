@@ -18,7 +18,7 @@ pub(super) struct PageRow {
     pub(super) is_in_tree: bool,
     /// A compaction has removed it, so a later write has replaced or deleted it.
     pub(super) is_removed: bool,
-    /// Its copies differ, or a part of it is a page of zeros.
+    /// The row's copies differ, or a part of it is a page of zeros.
     pub(super) is_suspect: bool,
     copies: usize,
     has_zero_page: bool,

@@ -29,7 +29,7 @@ pub(in super::super) struct Cover {
 
 #[derive(Default)]
 pub(in super::super) struct Covers {
-    /// By their first rows.
+    /// The leaves, sorted by their first rows.
     pub(in super::super) leaves: Vec<Cover>,
     /// The span before the first leaf of a tree, and the compaction that has emptied it.
     pub(in super::super) heads: Vec<(RevisionSpan, i64)>,
@@ -123,7 +123,7 @@ pub(in super::super) fn list_leaves<'a>(file: &'a FilePages<'_>, root: BucketPla
 
 struct FileCovers<'a, 's> {
     file: &'a FilePages<'s>,
-    /// As `file.leaves`.
+    /// One cover for each leaf, in the order of `file.leaves`.
     covers: Vec<Cover>,
 }
 

@@ -17,7 +17,7 @@ use std::collections::{BTreeSet, HashSet};
 /// Where a run of entries ends.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Until {
-    /// Its last entry is known to have made this revision.
+    /// The run's last entry is known to have made this revision.
     Tie(i64),
     /// It is the end of the log, and the result claims to have this revision.
     Last(i64),
@@ -326,7 +326,7 @@ pub(super) fn find_last_revision(RevisionSpan { high, .. }: RevisionSpan) -> i64
     high.main - i64::from(high.sub == 0)
 }
 
-/// Those that ask for a write.
+/// Counts the entries that ask for a write.
 fn count_requests(entries: &[RescuedEntry<'_>]) -> Result<i64, Damage> {
     entries.iter().map(|entry| Ok(i64::from(!list_writes(&read_request(entry)?).is_empty()))).sum()
 }

@@ -88,7 +88,7 @@ pub(super) struct KeyState {
 
 #[derive(Default)]
 pub(super) struct KeyTable {
-    /// Of keys that exist, or may.
+    /// The states of the keys that exist, or may exist.
     states: BTreeMap<Box<[u8]>, KeyState>,
     /// Apart from the others, so that a range does not pass over them again and again.
     deleted: HashMap<Box<[u8]>, KeyState>,

@@ -30,7 +30,7 @@ impl RowQueue<'_, '_> {
         Ok(rows)
     }
 
-    /// As `RowMerge::peek`.
+    /// Works like `RowMerge::peek`.
     pub(super) fn peek(&mut self) -> Option<(Revision, bool)> {
         let describe = |row: &Change| (row.revision, row.signs.is_some_and(|signs| signs.is_gap_spanned));
         self.returned.front().map(describe).or_else(|| self.merge.peek())
@@ -44,7 +44,7 @@ impl RowQueue<'_, '_> {
 /// What a replay gives. The table of keys is as it was before.
 #[derive(Default)]
 pub(super) struct Stretch {
-    /// With the index of the entry of each.
+    /// The changes, each with the index of its log entry.
     pub(super) changes: Vec<(u64, Change)>,
     /// The rows of the pages that were used.
     pub(super) found: Vec<Change>,

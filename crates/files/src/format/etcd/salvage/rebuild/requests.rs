@@ -41,7 +41,7 @@ pub(super) struct Prediction<'a, 'r> {
     pub(super) read_value: &'a dyn Fn(ValueAt) -> Result<Vec<u8>, Damage>,
     pub(super) request: &'r Request,
     pub(super) index: u64,
-    /// Of the store before the request.
+    /// The revision of the store before the request.
     pub(super) revision: i64,
     /// The entry after which no write is unseen.
     pub(super) seen_after: u64,
@@ -284,7 +284,7 @@ impl<'r> Prediction<'_, 'r> {
         let own = (ValueAt::Request { index: self.index, put: position as u32 }, digest_value(&put.value));
         let (value, digest) =
             before.filter(|_| put.ignore_value).map_or(own, |kept| (kept.value, kept.digest));
-        // Of a key that only a comparison knows, the creation is not later than the revision that it names.
+        // If only a comparison mentions a key, the key was created no later than the revision that the comparison names.
         let presumed = self.presumed.iter().find(|(key, _)| *key == put.key).map(|(_, seen)| (*seen, 1));
         let known = before.map(|before| (before.created, before.version)).or(presumed);
         let (created, version) = known.unwrap_or((self.revision + 1, 0));

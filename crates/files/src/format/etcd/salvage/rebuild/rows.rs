@@ -20,7 +20,7 @@ pub(super) struct RowSigns {
     pub(super) is_compacted: bool,
     /// One leaf has rows on both sides of the gap before it.
     pub(super) is_gap_spanned: bool,
-    /// Its copies differ in the value, or a part of it is a page of zeros.
+    /// The row's copies differ in the value, or a part of it is a page of zeros.
     pub(super) is_suspect: bool,
     /// Another file has another row at this revision.
     pub(super) is_disputed: bool,
@@ -47,10 +47,10 @@ pub(super) struct RowMerge<'a, 's> {
     coverage: &'a Coverage,
     /// By their first rows, the earliest last.
     waiting: Vec<&'a Leaf>,
-    /// By their next rows.
+    /// The open leaves, ordered by their next rows.
     open: BTreeMap<(Revision, LeafAt), OpenLeaf>,
     open_bytes: usize,
-    /// Those that have the row that was returned last.
+    /// The leaves that have the row that was returned last.
     holders: Vec<OpenLeaf>,
 }
 

@@ -21,7 +21,7 @@ const CLUSTER_BUCKETS: [&str; 4] = ["cluster", "members", "members_removed", "me
 
 /// What the lists of buckets still have.
 pub(super) struct StoredSettings {
-    /// By the index of the entry that was applied last.
+    /// The access settings, by the index of the entry that was applied last.
     access: BTreeMap<u64, Access>,
     leases: Option<(u64, Records)>,
     /// The leases that any row has. Of those that neither a list nor the log knows, only these are taken to exist.
@@ -94,11 +94,11 @@ pub(super) struct Settings<'a> {
     stored: &'a StoredSettings,
     requests: &'a SideRequests,
     log: &'a JoinedLog<'a>,
-    /// Of the entry that was applied last.
+    /// The index of the entry that was applied last.
     index: u64,
     pub(super) gate: Gate,
     leases: Records,
-    /// Their first request is a revocation, so they probably exist until then.
+    /// The leases whose first request is a revocation, so they probably exist until then.
     presumed_leases: HashSet<i64>,
     /// Whether entries were missing since the leases were last known.
     has_lease_gap: bool,
@@ -165,7 +165,7 @@ impl<'a> Settings<'a> {
         self.index = before;
     }
 
-    /// Also says whether that is certain.
+    /// Returns whether the lease exists, and whether that is certain.
     pub(super) fn has_lease(&self, id: i64) -> (bool, bool) {
         match self.leases.contains_key(&id.to_be_bytes()[..]) {
             true => (true, !self.has_lease_gap || self.requests.leases.contains_key(&id)),

@@ -25,7 +25,7 @@ pub(super) struct Coverage {
 }
 
 impl Coverage {
-    /// As a server sees the file.
+    /// Returns the coverage of one tree, as a server sees the file.
     pub(super) fn of_tree(file: &FilePages<'_>, root: BucketPlace, floor: i64) -> Coverage {
         let leaves = list_leaves(file, root);
         let end = leaves.last().map_or(START, |leaf| after(leaf.last)).max(first_above(floor));

@@ -21,9 +21,9 @@ use std::collections::{BTreeMap, HashMap, VecDeque};
 pub(super) struct Findings {
     pub(super) keys: KeyTable,
     pub(super) revision: i64,
-    /// Of the last entry that the log or a database has applied.
+    /// The index of the last entry that the log or a database has applied.
     pub(super) index: u64,
-    /// Of the last entry that was replayed.
+    /// The index of the last entry that was replayed.
     pub(super) applied: u64,
     /// Rows that are written although the believed tree, or above the floor any page, does not have them like this.
     pub(super) added: BTreeMap<Revision, Change>,
