@@ -125,7 +125,7 @@ pub fn observe_each_cluster(
 }
 
 enum Observation<T> {
-    /// Without the machines. A look at a machine whose disk hangs may never end.
+    /// An observation without the machines. A look at a machine whose disk hangs may never end.
     Servers(T),
     Complete(T),
 }

@@ -119,7 +119,7 @@ mod tests {
         }
     }
 
-    /// With whether it ended without an error.
+    /// Returns the text, and whether it ended without an error.
     fn read_whole(file: &[u8]) -> (Vec<u8>, bool) {
         let mut text = LogText::open(file).expect("memory").expect("text");
         let (mut whole, mut chunk) = (Vec::new(), Vec::new());

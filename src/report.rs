@@ -165,7 +165,7 @@ fn default_fail_on() -> Word {
 
 #[derive(Debug, Clone)]
 pub struct RestartAnswer {
-    /// As the user has named it.
+    /// The member, as the user named it.
     pub member: String,
     /// `None` if that is unknown.
     pub is_safe: Option<bool>,

@@ -41,13 +41,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// For the files of one member. Larger ones are left to `inspect`.
+/// The time limit for checking the files of one member. Larger ones are left to `inspect`.
 const DAMAGE_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// A peer of etcd that is refused tries again after 100 ms.
 const CALLER_WAIT: Duration = Duration::from_millis(500);
 
-/// For one request to a bucket.
+/// The time limit for one request to a bucket.
 pub(crate) const BUCKET_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Reads the files of one cluster: it can wait for a disk or a bucket.
@@ -141,7 +141,7 @@ pub fn read_baseline(
     baseline.with_context(|| path.display().to_string())
 }
 
-/// The one that the config file names for this cluster.
+/// Reads the baseline that the config file names for this cluster.
 pub fn observe_baseline(config: &Config, cluster: &str, sudo_uid: Option<u32>) -> Option<Observed<Baseline>> {
     let cluster = config.clusters.get(cluster)?;
     Some(Observed::from_result(read_baseline(cluster.baseline.as_deref()?, cluster.backend, sudo_uid)))
@@ -188,7 +188,7 @@ pub fn add_own_runs(target: &Target, facts: &mut Facts, state_dir: Option<PathBu
     common.runs.splice(..0, own);
 }
 
-/// Of a fleet, only the machines in the config file count.
+/// In a fleet, only the machines in the config file count.
 pub fn has_known_machines(target: &Target) -> bool {
     target.containers.is_some() || target.members.values().any(|member| member.host.is_some())
 }
@@ -255,7 +255,7 @@ pub fn mark_machines_unread(target: &Target, facts: &mut Facts, why: &str) {
     facts.common.machines = names.into_iter().map(|name| (name, Observed::unknown(why))).collect();
 }
 
-/// With what follows from them: which members are stopped.
+/// Stores the machines in the facts, and marks the members that they show to be stopped.
 pub fn set_machines(facts: &mut Facts, machines: BTreeMap<String, Observed<MemberMachine>>) {
     for (name, machine) in &machines {
         if machine.known().is_some_and(|machine| is_down(machine, facts.common.backend)) {
@@ -312,7 +312,7 @@ fn is_confirmed(doubt: &Doubt, machine: &MemberMachine, backend: BackendKind) ->
     }
 }
 
-/// In a restart loop it has a process at times.
+/// A server in a restart loop has a process at times, so its log counts too.
 fn is_down(machine: &MemberMachine, backend: BackendKind) -> bool {
     let cause = machine.log.known().and_then(|log| causes::find_first_cause(backend, log));
     machine.activity.known().is_some_and(|activity| *activity != ServerActivity::Running)
@@ -329,7 +329,7 @@ async fn ask_known_peers(target: &Target, facts: &mut Facts, options: &ObserveOp
     }
 }
 
-/// Of several logs, the first one with a cause counts, else the first one with errors.
+/// If there are several logs, the first one with a cause counts, else the first one with errors.
 fn read_logs(look: MachineLook, backend: BackendKind) -> MemberMachine {
     let readings = look.logs.into_iter().map(|log| {
         let probes = if log.source == LogSource::Pod { ProbeRoute::PortForward } else { ProbeRoute::Direct };

@@ -18,7 +18,7 @@ const MAX_DOCUMENT_BYTES: u64 = 64 << 20;
 /// An empty object takes hundreds of bytes once it is parsed. A cluster has a few thousand.
 const MAX_OBJECTS: usize = 200_000;
 const MAX_VALUES: usize = 2_000_000;
-/// Of events, elections, messages and signs: more than a history keeps.
+/// The limit of events, elections, messages and signs: more than a history keeps.
 const MAX_ENTRIES: usize = 2048;
 const MAX_NAME_CHARS: usize = 40;
 

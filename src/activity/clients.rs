@@ -31,7 +31,7 @@ grep -s '' [0-9]*/comm /dev/null
 find [0-9]*/fd -lname 'socket:*' -printf '%h:%l\n' 2>/dev/null
 exit 0
 "#;
-/// Its connections are no load of a client.
+/// The connections of this program do not count as client load.
 const OWN_PROGRAM: &str = "quorate";
 
 pub(super) fn list_ports<'a>(urls: impl IntoIterator<Item = &'a String>) -> Vec<u16> {

@@ -13,7 +13,7 @@ use std::io::Seek;
 use std::path::Path;
 use std::time::Duration;
 
-/// Of the files of one member; `--deep` reads 32 times as much.
+/// The size limit of the files of one member; `--deep` reads 32 times as much.
 const MAX_BYTES: u64 = 64 << 20;
 const DEEP_FACTOR: u64 = 32;
 /// A compressed file counts as so many times its size, and no more of it is unpacked than twice that.
@@ -37,15 +37,15 @@ pub(super) struct RecentLog {
     /// One for each file.
     pub(super) digests: Vec<LogDigest>,
     pub(super) command: String,
-    /// For an archive.
+    /// The text of the log, if it is kept for an archive.
     pub(super) text: Option<String>,
-    /// Why a part is missing.
+    /// The reason why a part of the log is missing.
     pub(super) shortfall: Option<String>,
 }
 
 #[derive(Default)]
 struct OpenedLog {
-    /// The oldest first.
+    /// The log's files, oldest first.
     files: Vec<File>,
     utc_offset: SignedDuration,
     /// Whether older lines were left out for their size.
@@ -125,7 +125,7 @@ fn choose_files<'a>(listing: &'a str, current: Option<&Path>, since: Timestamp) 
         .collect()
 }
 
-/// Also of a file whose compression cannot be read, so that its lines are missed.
+/// Also true for a file whose compression cannot be read, so that its lines are missed.
 fn is_rotation_of(current: &Path, name: &str) -> bool {
     let name = [".xz", ".bz2", ".lz4"].iter().fold(name, |name, ending| name.trim_end_matches(ending));
     let own = current.file_name().unwrap_or_default().to_string_lossy();
@@ -134,7 +134,7 @@ fn is_rotation_of(current: &Path, name: &str) -> bool {
     has_ending && strip_rotation(current) == strip_rotation(Path::new(name))
 }
 
-/// `+0530`.
+/// Parses an offset such as `+0530`.
 fn parse_zone(text: &str) -> Option<SignedDuration> {
     let number: i64 = text.parse().ok().filter(|number: &i64| number.abs() < 2400)?;
     Some(SignedDuration::from_mins(number / 100 * 60 + number % 100))

@@ -38,7 +38,7 @@ use traffic::Traffic;
 /// The window has at most so many parts: each reading costs a server some milliseconds.
 const MAX_PARTS: u32 = 5;
 const DEEP_SCAN: Duration = Duration::from_secs(300);
-/// For copying a log from another machine.
+/// The time limit for copying a log from another machine.
 const TRANSFER: Duration = Duration::from_secs(20);
 
 #[derive(Debug, Clone, Copy)]
@@ -48,12 +48,12 @@ pub struct ActivityOptions {
     pub window: Duration,
     pub deep: bool,
     pub symptom: Option<Symptom>,
-    /// For an archive.
+    /// Whether the text of the logs is kept, for an archive.
     pub keeps_logs: bool,
 }
 
 impl ActivityOptions {
-    /// With this limit for each request.
+    /// `timeout` is the limit for each request.
     pub fn find_longest_time(&self, timeout: Duration) -> Duration {
         self.window + 5 * timeout + 2 * self.limit_transfer()
     }
@@ -74,7 +74,7 @@ struct Measurement<'a> {
     facts: &'a Facts,
     options: ActivityOptions,
     timeout: Duration,
-    /// For finding a member's machine.
+    /// The time limit for finding a member's machine.
     search_time: Duration,
     began_at: Timestamp,
     since: Timestamp,
@@ -92,7 +92,7 @@ impl<'a> Measurement<'a> {
         self.began_at.checked_add(elapsed).unwrap_or(self.began_at)
     }
 
-    /// For one request.
+    /// Returns the deadline for one request.
     fn deadline(&self) -> Deadline {
         Deadline::after(self.timeout)
     }
@@ -345,7 +345,7 @@ async fn sample_usage<'a>(
 
 fn has_clients_at_peer_port(backend: BackendKind) -> bool {
     match backend {
-        // Its client agents connect there.
+        // Consul's client agents connect to the peer port.
         BackendKind::Consul => true,
         BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Vault => false,
     }

@@ -29,13 +29,13 @@ pub(super) enum Place {
 
 pub(super) struct Server {
     pub(super) place: Place,
-    /// On a machine. In a container, the process is found by the name of its program.
+    /// The process id, if the server runs directly on a machine. In a container, the process is found by the name of its program.
     pub(super) pid: Option<u32>,
     pub(super) service: Option<ServiceRuns>,
-    /// With the command that shows it.
+    /// The source of the log, and the command that shows it.
     pub(super) log: Result<(LogSource, String), ErrorChain>,
     pub(super) data_dir: Option<PathBuf>,
-    /// Of the transaction log, if that is elsewhere.
+    /// The directory of the transaction log, if that is elsewhere.
     pub(super) log_dir: Option<PathBuf>,
     pub(super) limits: ContainerLimits,
 }

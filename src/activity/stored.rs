@@ -17,10 +17,10 @@ use crate::profile::LogFormat;
 use crate::transport::Deadline;
 use std::time::Duration;
 
-/// For the keys of a small store.
+/// The time limit for reading the keys of a small store.
 const QUICK_SCAN: Duration = Duration::from_millis(700);
 const SAMPLING_TIME: Duration = Duration::from_secs(2);
-/// Without `--deep`.
+/// The size limit without `--deep`.
 const MAX_FILE_BYTES: u64 = 256 << 20;
 
 /// Prints the size and the name of each file that can have all data, the newest first.
@@ -34,7 +34,7 @@ pub(super) async fn read_small_store(
     backend: &dyn Backend,
     run: &Measurement<'_>,
 ) -> Result<StoredKeys, ErrorChain> {
-    /// For the last readings.
+    /// This delay lets the last readings of the window finish first.
     const HEAD_START: Duration = Duration::from_millis(100);
     let at = run.choose_member(backend)?;
     tokio::time::sleep(run.window.remaining() + HEAD_START).await;

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
 pub(super) struct Traffic {
-    /// By the local and the remote address.
+    /// The traffic of each socket, by the local and the remote address.
     sockets: BTreeMap<(SocketAddr, SocketAddr), SocketTraffic>,
     seconds: f64,
 }

@@ -16,7 +16,7 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// Without `--deep`. ZooKeeper and Consul's WAL allocate 64 MiB at a time.
+/// The size limit without `--deep`. ZooKeeper and Consul's WAL allocate 64 MiB at a time.
 const MAX_BYTES: u64 = 256 << 20;
 /// The watch ends so long before the window, so that the last reading does not count it.
 const WATCH_MARGIN: Duration = Duration::from_millis(100);
@@ -74,7 +74,7 @@ pub(super) fn subtract_own_watch(activity: &mut Activity, member: &str) {
     }
 }
 
-/// Names and sizes.
+/// Returns the name and the size of each file.
 async fn list_files(
     server: &Server,
     dir: &Path,

@@ -33,7 +33,7 @@ impl IdentityArgs {
         )
     }
 
-    /// As a later command has to name them. A pipe, such as `<(age -d FILE)`, cannot be read again.
+    /// Lists the identity files as a later command has to name them. A pipe, such as `<(age -d FILE)`, cannot be read again.
     pub(super) fn list_lasting_files(&self, context: &Context) -> Vec<String> {
         let name = |path: &PathBuf| match path.is_file() {
             true => context.cwd.join(path).display().to_string(),
@@ -64,7 +64,7 @@ pub(super) struct MomentArgs {
 #[derive(Debug, Clone, Copy)]
 pub(super) enum GivenTime {
     At(Timestamp),
-    /// Negative.
+    /// The span is negative.
     Ago(Span),
 }
 
@@ -139,12 +139,12 @@ impl DeclaredCluster {
         Ok(DeclaredCluster { origin, others })
     }
 
-    /// Only its own snapshots.
+    /// The filter accepts only the cluster's own snapshots.
     pub(super) fn to_filter(&self) -> ClusterFilter<'_> {
         ClusterFilter::Declared(&self.origin, &self.others)
     }
 
-    /// For a repository that the user has named beside it.
+    /// The filter for a repository that the user has named in addition to the cluster.
     pub(super) fn to_preference(&self) -> ClusterFilter<'_> {
         ClusterFilter::Preferred(&self.origin, &self.others)
     }
@@ -162,7 +162,7 @@ impl NamedPlace {
         NamedPlace::choose(given, given.exists(), context)
     }
 
-    /// For a command that takes no single file.
+    /// Finds the place for a command that takes no single file.
     pub(super) fn find_directory(given: &Path, context: &Context) -> Result<NamedPlace, Failure> {
         NamedPlace::choose(given, given.is_dir(), context)
     }
@@ -301,7 +301,7 @@ impl<'c> BackupReader<'c> {
         read(request)
     }
 
-    /// Of a repository, the newest moment.
+    /// If the path is a repository, this opens its newest moment.
     pub(super) fn open(&self, given: &Path) -> Result<OpenedBackup, Failure> {
         Ok(self.fetch(given, Moment::Newest)?.backup)
     }

@@ -351,7 +351,7 @@ fn prefer_open_runs(report: &mut ClusterReport, facts: &Facts) {
 struct CheckRun<'a> {
     args: &'a CheckArgs,
     context: &'a Context,
-    /// By index of the target.
+    /// The reports, by the index of their target.
     reports: BTreeMap<usize, ClusterReport>,
     shard: Option<ShardReport>,
     keeps_facts: bool,
@@ -359,7 +359,7 @@ struct CheckRun<'a> {
     shows_only_findings: bool,
     to_save: BTreeMap<usize, Facts>,
     logs: BTreeMap<usize, Vec<SavedLog>>,
-    /// Of `diagnose`.
+    /// The symptom that was given to `diagnose`.
     symptom: Option<crate::explain::Symptom>,
     is_replay: bool,
     began: jiff::Timestamp,

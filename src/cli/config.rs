@@ -32,7 +32,7 @@ pub(in crate::cli) fn run(command: &ConfigCommand, context: &Context) -> Result<
     }
 }
 
-/// For the cluster's answers.
+/// The time limit for the cluster's answers.
 const OBSERVE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The cluster as it is seen now.

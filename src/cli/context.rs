@@ -54,7 +54,6 @@ pub struct Context {
 }
 
 impl Context {
-    /// Of this process.
     #[expect(clippy::disallowed_methods, reason = "the one place where the process's surroundings are read")]
     pub fn from_process() -> Context {
         let stdout_terminal = io::stdout().is_terminal();
@@ -149,7 +148,7 @@ impl Context {
         Style { color: self.has_color(), width: self.width, verbose: self.options.verbose }
     }
 
-    /// <https://no-color.org>, <https://bixense.com/clicolors/>
+    /// Follows <https://no-color.org> and <https://bixense.com/clicolors/>.
     fn has_color(&self) -> bool {
         match self.options.color {
             ColorChoice::Always => true,
@@ -207,7 +206,7 @@ impl Context {
         self.print_raw(&self.escape_output(text))
     }
 
-    /// The same for bytes that a program reads as they are, and for quorate's own movements of the cursor.
+    /// Prints bytes unchanged: data that a program reads, and quorate's own movements of the cursor.
     pub fn print_raw(&self, data: &[u8]) -> io::Result<()> {
         self.has_printed.store(true, Ordering::Relaxed);
         match write_stdout(data) {

@@ -12,7 +12,7 @@ pub(super) fn replace_file(path: &Path, bytes: &[u8], context: &Context) -> io::
     Destination::resolve(path, context.sudo_uid())?.write(bytes, None)
 }
 
-/// The same for what only its owner may read, also where others could read the old file.
+/// Replaces a file with one that only its owner may read, even if others could read the old file.
 pub(super) fn replace_private_file(path: &Path, bytes: &[u8], context: &Context) -> io::Result<()> {
     Destination::resolve(path, context.sudo_uid())?.write(bytes, Some(0o600))
 }

@@ -131,7 +131,7 @@ const OPERATION_NAMES: [&str; 34] = [
     "downgrade",
     "v2",
     "empty",
-    // ZooKeeper's
+    // ZooKeeper's operations.
     "create-session",
     "close-session",
     "create",
@@ -145,7 +145,7 @@ const OPERATION_NAMES: [&str; 34] = [
     "reconfig",
     "multi",
     "error",
-    // Consul's
+    // Consul's operations.
     "kvs",
     "register",
     "deregister",

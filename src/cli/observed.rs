@@ -26,7 +26,7 @@ impl ObservedCluster {
         Ok(ObservedCluster { target, backend, facts, policy })
     }
 
-    /// The same for a change.
+    /// Like `observe`, for a command that changes the cluster.
     pub(super) fn observe_for_change(
         args: &TargetArgs,
         context: &Context,
@@ -37,7 +37,7 @@ impl ObservedCluster {
         Ok(subject)
     }
 
-    /// The same for work on machines: with what this machine knows of its own member.
+    /// Like `observe_for_change`, for work on machines: it adds what this machine knows of its own member.
     pub(super) fn observe_with_machines(
         args: &TargetArgs,
         context: &Context,

@@ -4,7 +4,7 @@ use jiff::Timestamp;
 use jiff::civil::DateTime;
 use jiff::tz::Offset;
 
-/// With their hours east of UTC. Names that mean several zones, such as CST, IST and BST, are left out.
+/// Zone names with their hours east of UTC. Names that mean several zones, such as CST, IST and BST, are left out.
 const ZONES: [(&str, i8); 16] = [
     ("UTC", 0),
     ("GMT", 0),
@@ -24,7 +24,7 @@ const ZONES: [(&str, i8); 16] = [
     ("PDT", -7),
 ];
 
-/// Without the weekday and the zone.
+/// The accepted time formats, without the weekday and the zone.
 const FORMATS: [&str; 7] = [
     "%b %d %Y %H:%M:%S",
     "%Y/%m/%d %H:%M:%S%.f",

@@ -241,7 +241,7 @@ impl Placeholders {
         self.fill_with(text, str::to_owned)
     }
 
-    /// As text from which people copy commands.
+    /// Fills in the values with shell quoting, because people copy commands from this text.
     fn fill_quoted(&self, text: &str) -> String {
         self.fill_with(text, |value| quote::shell_join(&[value.to_owned()]))
     }
@@ -250,7 +250,7 @@ impl Placeholders {
         let values = self.all_values();
         let mut parts = text.split('{');
         let mut filled = parts.next().unwrap_or_default().to_owned();
-        // In one pass: a value can have braces itself.
+        // Replace in one pass: a value can have braces itself.
         for part in parts {
             match part.split_once('}').and_then(|(name, rest)| Some((values.get(name)?, rest))) {
                 Some((value, rest)) => filled += &(written(value) + rest),

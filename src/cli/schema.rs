@@ -35,7 +35,6 @@ pub(super) struct SchemaArgs {
     name: Option<String>,
 }
 
-/// One schema.
 struct KnownSchema {
     name: &'static str,
     about: &'static str,

@@ -76,7 +76,7 @@ pub(super) struct ServeArgs {
 pub(super) fn run(args: &ServeArgs, context: &Context) -> Result<u8, Failure> {
     // A login program must not wait for an answer.
     let mut process = Context { stdin_terminal: false, ..context.clone() };
-    // The same file for ever, also while it is missing for a moment. Commands on the status page name it.
+    // The server keeps using this file, even while it is missing for a moment. Commands on the status page name it.
     let path = settings::find_config_file(context).ok_or_else(|| {
         Failure::usage("there is no config file, and only its clusters are served")
             .hint("name one with --config, or write one with `quorate config init`")

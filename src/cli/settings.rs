@@ -149,7 +149,7 @@ impl TargetArgs {
     }
 }
 
-/// For commands that work on one cluster: they refuse `--all`.
+/// Hides an argument in commands that work on one cluster: they refuse `--all`.
 pub(super) fn hide_argument(argument: Arg) -> Arg {
     argument.hide(true)
 }
@@ -194,7 +194,7 @@ impl Settings {
         backend::open_backend(target).map_err(|error| explain_open_error(&self.config, error, target))
     }
 
-    /// The same for the locks of the cluster.
+    /// Opens the lock service of the cluster.
     pub(super) fn open_locks(&self, target: &Target) -> Result<Box<dyn LockService>, Failure> {
         lock::open_locks(target).map_err(|error| explain_open_error(&self.config, error, target))
     }
@@ -235,7 +235,6 @@ fn config_location<'c>(config: &'c Config, error: &TlsFileError, target: &Target
     cluster.places.get(key).filter(|_| from_file).map(String::as_str)
 }
 
-/// Config and targets.
 pub(crate) fn load_settings(args: &TargetArgs, context: &Context) -> Result<Settings, Failure> {
     let config = load_config(context)?;
     let targets = choose_targets(args, &config, context)?;
@@ -320,7 +319,8 @@ pub(super) fn read_target(path: &Path, name: &str, context: &Context) -> Result<
     Ok(ContainerSearch::new(args, context).complete_declared(declared.clone(), cluster).unwrap_or(declared))
 }
 
-/// Without asking anything. A machine that keeps backups need not have the files of the cluster's login: then only the name is known.
+/// Finds the origin without contacting the cluster. A machine that keeps backups need not have the files of the cluster's login: then only
+/// the name is known.
 pub(super) fn find_declared_origin(name: &str, cluster: &ClusterConfig, context: &Context) -> ClusterOrigin {
     match declared_target(name, cluster, &TargetArgs::default(), context) {
         Ok(target) => ClusterOrigin::from_target(&target, &context.host_name()),

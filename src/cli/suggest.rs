@@ -58,7 +58,7 @@ impl Context {
         advice.render()
     }
 
-    /// Only its text.
+    /// Returns only the text of the advice.
     pub(super) fn phrase_advice(&self, advice: &Advice, target: &Target) -> String {
         self.render_advice(advice, Some(target)).0
     }
@@ -90,7 +90,7 @@ impl Context {
         QuorateCommand::from_arguments(arguments)
     }
 
-    /// Those of this command line that the verb takes.
+    /// Lists the login options of this command line that the verb takes.
     fn list_logins(&self, next: [&str; 2]) -> impl Iterator<Item = (&'static str, String)> {
         let (verbs, mut given) = group_arguments(&self.arguments);
         // There, `--key` selects a key of the cluster, unless it names the file of a private key.
@@ -113,7 +113,7 @@ impl Context {
     fn complete_repeat(&self, repeat: &Repeat, target: Option<&Target>) -> QuorateCommand {
         let is_own = match group_arguments(&self.arguments).0[..] {
             ["recover", "plan" | "run"] => true,
-            // Its run has ended, and the hazard is one of the new plan.
+            // The resumed run has ended, and the hazard is one of the new plan.
             ["recover", "resume"] => false,
             _ => repeat.accepts_hazards() || repeat.changes_list_only(),
         };

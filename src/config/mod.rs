@@ -104,7 +104,7 @@ pub struct ClusterConfig {
     pub members: BTreeMap<String, DeclaredMember>,
     /// The entries of `members` that have `retired`.
     pub retired: BTreeMap<String, RetiredMember>,
-    /// By the run that has taken them out of `endpoints`.
+    /// The retired endpoints, by the run that removed them from `endpoints`.
     pub retired_endpoints: BTreeMap<String, Vec<String>>,
     pub gate: ClusterGate,
 }

@@ -29,7 +29,7 @@ impl ClusterConfig {
         urls
     }
 
-    /// Its members, and the retired ones that have this name or were retired by this run.
+    /// Returns the cluster's members, and the retired ones that have this name or were retired by this run.
     pub fn list_members_with(&self, reinstated: Option<&String>) -> BTreeMap<String, DeclaredMember> {
         let is_meant =
             |name: &String, old: &RetiredMember| reinstated.is_some_and(|it| it == name || *it == old.run);

@@ -8,7 +8,7 @@ const MAX_SHARDS: u32 = 100_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Shard {
-    /// From 0.
+    /// The index counts from 0.
     pub index: u32,
     pub count: u32,
 }

@@ -109,7 +109,7 @@ pub fn format_limit(limit: Limit) -> String {
         Limit::Days(days) => format_count(Value::Number(days).to_text(), "day"),
         Limit::Percent(percent) => Value::Percent(percent).to_text(),
         Limit::Bytes(bytes) => Value::Bytes(bytes).to_text(),
-        // As it is: a threshold of 0.05 must not read 0.1.
+        // The number is not rounded: a threshold of 0.05 must not read 0.1.
         Limit::Count(count) => count.to_string(),
         Limit::PerSecond(rate) => format!("{rate} per second"),
     }

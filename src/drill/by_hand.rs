@@ -8,7 +8,7 @@ use crate::quote;
 use crate::transport::Deadline;
 use std::time::Duration;
 
-/// Of `--max-outage`: a team that is late may still finish, and learns how late it was.
+/// A multiple of `--max-outage`: a team that is late may still finish, and learns how late it was.
 const PATIENCE_FACTOR: u32 = 2;
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 

@@ -17,7 +17,7 @@ const LINK_FORMAT: StoredFormat = StoredFormat::with_number("its line of chain.j
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ChainLink {
-    /// From 1.
+    /// The position in the chain, counted from 1.
     pub seq: u64,
     /// Id of the drill, and name of its directory.
     pub id: String,
@@ -32,7 +32,7 @@ pub struct ChainLink {
 }
 
 impl ChainLink {
-    /// Without the end of the line.
+    /// Returns the link as JSON, without a newline.
     pub fn to_line(&self) -> serde_json::Result<String> {
         serde_json::to_string(&LINK_FORMAT.add_version(self))
     }
@@ -78,7 +78,6 @@ pub struct BrokenEvidence {
 }
 
 impl BrokenEvidence {
-    /// Of one drill.
     pub fn of_drill(drill: &str, what: impl Into<String>) -> BrokenEvidence {
         BrokenEvidence { drill: Some(drill.to_owned()), what: what.into() }
     }

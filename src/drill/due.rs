@@ -56,14 +56,13 @@ pub struct DueReport {
     pub began_at: Option<String>,
 }
 
-/// What is asked.
 #[derive(Debug, Clone, Copy)]
 pub struct DueQuery<'a> {
     pub scenario: &'a str,
     pub backend: &'a str,
     /// Only drills of servers of this version or minor version count.
     pub version: Option<&'a str>,
-    /// Only drills that fit it count.
+    /// Only drills that fit this cluster count.
     pub cluster: Option<&'a DrilledCluster>,
     pub max_age: Duration,
     pub now: Timestamp,

@@ -56,7 +56,7 @@ pub struct Evidence {
 #[derive(Debug, Default)]
 pub struct StoredDrills {
     pub records: Vec<DrillRecord>,
-    /// Oldest first.
+    /// The newer drills, oldest first.
     pub newer: Vec<NewerDrill>,
     /// Directory names of drills that were not completed.
     pub unfinished: Vec<String>,

@@ -32,7 +32,7 @@ impl WriteOperation {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum WriteOutcome {
-    /// With the position of the write in the cluster's history.
+    /// The write was acknowledged at this position in the cluster's history.
     Acknowledged { position: u64 },
     /// It can never take effect.
     NeverSent,
@@ -51,7 +51,6 @@ impl From<Result<u64, Trouble>> for WriteOutcome {
     }
 }
 
-/// One write.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClientWrite {
     /// Which writer, from 0.

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Its threads end with their connections, and with this process.
+/// The proxy's threads end with their connections, and with this process.
 pub struct Proxy {
     pub port: u16,
     is_cut: Arc<AtomicBool>,
@@ -32,7 +32,7 @@ impl Proxy {
         Ok(Proxy { port, is_cut })
     }
 
-    /// From now on nothing passes.
+    /// After this call, the proxy forwards nothing.
     pub fn cut(&self) {
         self.is_cut.store(true, Ordering::Relaxed);
     }

@@ -24,7 +24,7 @@ pub(super) struct Replica {
     pub(super) name: String,
     pub(super) proxy: Proxy,
     argv: Vec<String>,
-    /// Its messages and those of its job.
+    /// The file with the messages of the replica and of its job.
     log: PathBuf,
     process: Child,
 }

@@ -27,7 +27,6 @@ use std::time::Duration;
 /// How long the members of a lab may take to become ready.
 const LAB_START_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// What to drill.
 #[derive(Debug)]
 pub struct DrillRequest {
     /// Id of the drill: `drill-<UTC>-<random>`.
@@ -50,7 +49,7 @@ pub struct DrillRequest {
     /// Restore it even if no sandbox can be created.
     pub allow_network: bool,
     pub cluster: Option<DrilledCluster>,
-    /// That cluster, for the trial of its snapshot.
+    /// The target of the drilled cluster, for the trial of its snapshot.
     pub target: Option<crate::target::Target>,
     /// `None` if that cluster was not asked.
     pub facts: Option<crate::facts::Facts>,
@@ -58,7 +57,7 @@ pub struct DrillRequest {
     pub note: Option<String>,
     /// Whether a person recovers the cluster.
     pub by_hand: bool,
-    /// Keep the lab.
+    /// Whether the lab is kept after the drill.
     pub keep: bool,
     /// A command for `sh -c` that checks the recovered cluster.
     pub verify_with: Option<String>,
@@ -94,7 +93,7 @@ impl DrillEnvironment<'_> {
 #[derive(Debug)]
 pub struct DrillOutcome {
     pub report: DrillReport,
-    /// Its lab, if it was kept.
+    /// The drill's lab, if it was kept.
     pub lab: Option<Lab>,
 }
 

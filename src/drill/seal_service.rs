@@ -67,7 +67,7 @@ impl SealService {
         format!("the {} seal at {}", self.settings.kind, addresses.join(", "))
     }
 
-    /// For the next start of this server.
+    /// Installs the seal settings for the next start of this server.
     pub(super) fn install(&self, member: &LabMember) -> std::io::Result<()> {
         let dir = member.data_dir.with_file_name("");
         lab::vault::set_seal(&dir, &self.settings)?;

@@ -43,12 +43,12 @@ pub(super) struct WatchedCluster {
 #[derive(Clone, Default)]
 struct ProbeResult {
     metrics: Bytes,
-    /// Its deadline, if that was too near to tell a slow cluster from a silent one.
+    /// The probe's deadline, if that was too near to tell a slow cluster from a silent one.
     cut_short_by: Option<Deadline>,
 }
 
 pub(super) struct LastResult {
-    /// Without the checks that passed.
+    /// The report, without the checks that passed.
     pub(super) report: ClusterReport,
     pub(super) checked_at: Timestamp,
     pub(super) fsync: FsyncHistory,
@@ -145,7 +145,7 @@ impl WatchedCluster {
     }
 }
 
-/// In place of a result.
+/// Returns the metrics that are served in place of a result.
 fn report_overload(exporter: &Exporter) -> Bytes {
     exporter.counters.withheld.update(|count| count + 1);
     Bytes::from_static(

@@ -15,7 +15,7 @@ struct Connection {
 
 pub(super) struct Connections {
     limit: usize,
-    /// The oldest first.
+    /// The open connections, oldest first.
     open: Vec<Connection>,
 }
 

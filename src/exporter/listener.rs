@@ -47,7 +47,7 @@ const MAX_HEAD_BYTES: usize = 32 << 10;
 
 const RELOAD_INTERVAL: Duration = Duration::from_secs(1);
 
-/// That of a main thread: threads beside it run queries too.
+/// The stack size of a main thread, because the other threads run queries too.
 const STACK_BYTES: usize = 8 << 20;
 
 pub struct ListenerFiles {

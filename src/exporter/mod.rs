@@ -122,7 +122,7 @@ impl Exporter {
         self.fleet.borrow().clusters.get(name).cloned()
     }
 
-    /// Its list of processes must have the servers that have just started.
+    /// The survey's list of processes must have the servers that have just started.
     fn survey(&self, facts: &Facts) -> RefMut<'_, Survey> {
         let mut survey = self.survey.borrow_mut();
         let age_seconds = survey.0.elapsed_ms() / 1000.0;

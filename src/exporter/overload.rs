@@ -70,7 +70,7 @@ fn read_waited_ms() -> Option<f64> {
     Some(trust::read_text("/proc/thread-self/schedstat").ok()?.split(' ').nth(1)?.parse::<f64>().ok()? / 1e6)
 }
 
-/// Of one cluster: how many results in a row a lack of time could explain.
+/// Counts, for one cluster, how many results in a row a lack of time could explain.
 #[derive(Default)]
 pub(super) struct Doubts {
     count: Cell<u32>,

@@ -45,7 +45,7 @@ pub(super) struct ProbeState {
     healthy_with: Option<usize>,
     /// By the identity of the cluster, and the place of its backups.
     files: Cached<(Vec<String>, Option<std::path::PathBuf>), Files>,
-    /// By the members that do not answer.
+    /// The machines, cached by the list of members that do not answer.
     machines: Cached<Vec<String>, Machines>,
 }
 
@@ -69,7 +69,7 @@ impl OpenCluster {
         let files = WatchedFiles::new(config.clusters.get(name).into_iter().flat_map(list_files));
         let (target, backend) = environment.open_cluster(&config, name)?;
         let baseline = survey::observe_baseline(&config, name, environment.sudo_uid());
-        // Not all clusters at the same time.
+        // Vary the lifetime by name, so that the clusters do not all expire at the same time.
         let fresh_until = Deadline::after(lifetime.mul_f64(1.0 - (hash_name(name) >> 58) as f64 / 256.0));
         Ok(OpenCluster { config, target, backend, baseline, files, fresh_until })
     }
@@ -84,7 +84,7 @@ impl OpenCluster {
         self.config.clusters.get(&self.target.name)
     }
 
-    /// That of the config file, or what fits before the deadline.
+    /// Returns the timeout of the config file, or a shorter one that fits before the deadline.
     fn choose_timeout(&self, deadline: Deadline) -> Duration {
         let wanted = self.declared().and_then(|cluster| cluster.gate.timeout);
         let left = deadline.remaining();
@@ -105,7 +105,8 @@ impl OpenCluster {
     }
 }
 
-/// For an observation with the cluster's own timeout. The default scrape timeout of Prometheus always counts as enough.
+/// Returns the time needed for an observation with the cluster's own timeout. The default scrape timeout of Prometheus always counts as
+/// enough.
 pub(super) fn find_needed_time(config: &Config, name: &str) -> Duration {
     const MOST: Duration = Duration::from_secs(9);
     let declared = config.clusters.get(name).and_then(|cluster| cluster.gate.timeout);

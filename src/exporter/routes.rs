@@ -164,7 +164,7 @@ fn to_deadline(scrape_timeout: Duration) -> Deadline {
     Deadline::after(scrape_timeout.saturating_sub(SCRAPE_MARGIN).max(scrape_timeout / 2))
 }
 
-/// <https://prometheus.io/docs/prometheus/latest/http_sd/>
+/// Lists the targets in the format of <https://prometheus.io/docs/prometheus/latest/http_sd/>.
 fn list_targets(server: &Server) -> Answer {
     let config = server.exporter.config();
     let groups = BackendKind::ALL.into_iter().filter_map(|backend| {

@@ -45,7 +45,7 @@ impl ObservedCluster {
         Ok(())
     }
 
-    /// The one member that a word means: by id, else by name.
+    /// Finds the one member that a word means: by id, else by name.
     pub fn find_member(&self, word: &str) -> Result<&Member, Failure> {
         let members = &self.facts.common.members;
         let meant = membership::find_members(&self.facts.common, word);

@@ -37,7 +37,7 @@ pub fn find_replaced_member<'a>(
 /// Empty for a member that has never started.
 pub fn name_replacement(member: &Member, subject: &ObservedCluster) -> String {
     match subject.target.backend.profile().members.joining {
-        // Its number is its identity, and goes to the server that takes its place.
+        // A server's number is its identity, and goes to the server that takes its place.
         JoinMethod::ByNumber => format!("server.{}", member.id),
         JoinMethod::AsLearner | JoinMethod::ByGossip | JoinMethod::ByRequest => member.name.clone(),
     }

@@ -3,7 +3,7 @@
 use super::text::{display_width, split_words, wrap_tightly};
 use comfy_table::{ContentArrangement, Table, presets};
 
-/// Between two columns.
+/// The number of spaces between two columns.
 const GAP: usize = 2;
 /// A column of sentences is not made narrower.
 const MIN_TEXT_WIDTH: usize = 36;

@@ -33,7 +33,7 @@ fn test_suite(cluster: &ClusterReport, taken_at: &str) -> TestSuite {
     suite
 }
 
-/// For a quorum that counts although no finding reports it.
+/// Builds the test case for a quorum that counts although no finding reports it.
 fn quorum_case(reason: &str, cluster: &ClusterReport) -> TestCase {
     let mut status = match (cluster.outcome, cluster.fails_gate()) {
         (ClusterVerdict::Unknown, true) => TestCaseStatus::non_success(NonSuccessKind::Error),

@@ -10,7 +10,7 @@ use crate::spool::SpoolError;
 use crate::value::{format_count, format_rfc3339};
 use std::collections::BTreeMap;
 
-/// Of one action in a preview, and of one request in a history on a terminal.
+/// The number of keys shown for one action in a preview, and for one request in a history on a terminal.
 const VISIBLE_KEYS: usize = 10;
 
 fn name_position(backend: BackendKind, at: &KeyPosition) -> String {

@@ -31,12 +31,11 @@ pub struct NewerLab {
 }
 
 impl LabsReport {
-    /// Of these labs.
     pub fn new(labs: Vec<Lab>, incomplete: Vec<LabEntry>, newer: Vec<NewerLab>) -> LabsReport {
         LabsReport { schema: "quorate.labs/v1", labs, incomplete, newer }
     }
 
-    /// For people.
+    /// Writes the report as text for people.
     pub fn write(&self, page: &mut Page) {
         if self.labs.is_empty() && self.incomplete.is_empty() && self.newer.is_empty() {
             return writeln!(page, "There are no labs. Create one with `quorate lab up etcd`");

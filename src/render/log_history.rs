@@ -10,7 +10,7 @@ use anstyle::AnsiColor;
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 
-/// Without `--verbose`.
+/// The number of groups shown without `--verbose`.
 const GROUPS: usize = 6;
 const TIMELINE_ROWS: usize = 12;
 const ADDRESSES: usize = 3;
@@ -152,7 +152,7 @@ fn describe_group(group: &MessageGroup, history: &History, is_verbose: bool) -> 
     parts.join(", ")
 }
 
-/// In the order of time. Not yet escaped.
+/// Returns the lines sorted by time. They are not escaped yet.
 pub(super) fn list_timeline(
     history: &History,
     upkeep: &[Upkeep],

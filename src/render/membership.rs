@@ -9,7 +9,7 @@ use crate::report::membership::{
     ChangeReport, ChangeStepReport, ListedMemberReport, MemberListReport, StartReport,
 };
 
-/// `member list`.
+/// Writes the output of `member list`.
 pub fn write_members(report: &MemberListReport, page: &mut Page) {
     let id = report.cluster_id.as_deref().map_or_else(String::new, |id| format!("  cluster {}", escape(id)));
     let about = format!("{}{id}  {}", report.backend, report.taken_at);

@@ -88,7 +88,7 @@ impl Style {
 
 /// One output format of `check`.
 pub struct CheckFormat {
-    /// Its name after `-o`.
+    /// The format's name after `-o`.
     pub name: &'static str,
     /// What it is for, in a few words.
     pub about: &'static str,

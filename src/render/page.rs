@@ -42,7 +42,7 @@ impl Page {
         String::from_utf8(Page::draw(style, draw).expect("no document is serialized")).expect("text")
     }
 
-    /// For `write!` and `writeln!`.
+    /// This method lets `write!` and `writeln!` write to a page.
     pub fn write_fmt(&mut self, text: fmt::Arguments<'_>) {
         let _ = self.bytes.write_fmt(text);
     }

@@ -69,7 +69,7 @@ pub fn write_plan(plan: &Plan, page: &mut Page) {
     }
 }
 
-/// Those of ZooKeeper are only the end of its log; those of etcd are not applied yet.
+/// The kept entries of ZooKeeper are only the end of its log; those of etcd are not applied yet.
 fn write_kept_entries(plan: &Plan, page: &mut Page) {
     let are_applied = find_profile(&plan.backend).is_some_and(|profile| profile.consensus == Consensus::Zab);
     let limit = if are_applied { 0 } else { REPEATED_ENTRIES };
@@ -183,7 +183,7 @@ pub fn write_plan_markdown(plan: &Plan, page: &mut Page) {
     }
 }
 
-/// Its fence is longer than any row of backticks in the lines.
+/// The block's fence is longer than any row of backticks in the lines.
 fn write_code_block(lines: &[String], page: &mut Page) {
     let Some(longest) = lines.iter().map(|line| count_backticks(line)).max() else { return };
     let fence = "`".repeat(longest.max(2) + 1);
@@ -232,7 +232,7 @@ pub fn list_commands_to_add(plan: &Plan) -> Vec<(String, String)> {
     found
 }
 
-/// In Markdown.
+/// Writes the commands in Markdown.
 fn write_commands_to_add(commands: &[(String, String)], page: &mut Page) {
     for (members, command) in commands {
         writeln!(page, "\nTo add {} after the recovery:", escape_markdown(members));

@@ -22,13 +22,13 @@ pub fn write_runbook(markdown: &str, page: &mut Page) {
 
 struct BlockWriter<'p> {
     page: &'p mut Page,
-    /// Of the block that has not ended yet.
+    /// The text of the block that has not ended yet.
     text: String,
     /// One for each list that it is in. After its first line, a mark becomes spaces.
     marks: Vec<String>,
     /// The next number of each of these lists.
     numbers: Vec<Option<u64>>,
-    /// Of the table that has not ended yet.
+    /// The rows of the table that has not ended yet.
     rows: Vec<Vec<String>>,
     is_first: bool,
 }

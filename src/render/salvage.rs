@@ -18,7 +18,7 @@ use std::collections::BTreeMap;
 const MAX_SHOWN_KEYS: usize = 5;
 
 pub struct SalvageNextSteps {
-    /// Its name in the config file.
+    /// The cluster's name in the config file.
     pub cluster: Option<String>,
     /// Whether the files are of a server of this machine that `recover` finds by itself.
     pub is_found_here: bool,

@@ -7,7 +7,7 @@ use crate::profile::SnapshotFormat;
 use crate::snapshot::{KeyDifferenceKind, KeyDifferences, StoredSnapshot};
 use crate::value::{AgeStyle, format_age, format_bytes, format_count};
 
-/// What was saved.
+/// Writes what was saved, and from which member.
 pub fn write_manifest(manifest: &SnapshotManifest, page: &mut Page) {
     let from =
         format!("{} ({}) at {}: {}", manifest.member, manifest.role, manifest.endpoint, manifest.chosen);

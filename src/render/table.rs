@@ -18,9 +18,9 @@ use entries::{Detail, Entry};
 
 /// What is shown is decided for this screen, so it is the same on every terminal and in a pipe.
 const SCREEN: Style = Style { color: false, width: Some(80), verbose: false };
-/// Without the row of the next prompt.
+/// The height of a screen, without the row of the next prompt.
 const SCREEN_ROWS: usize = 23;
-/// Of each verdict, in the last line.
+/// The last line names at most this many clusters for each verdict.
 const NAMED_CLUSTERS: usize = 3;
 
 pub(super) fn write_table(report: &CheckReport, page: &mut Page) {

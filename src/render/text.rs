@@ -94,7 +94,7 @@ fn join_words(words: &[Word<'_>]) -> String {
     line
 }
 
-/// At the spaces that are not between a pair of backticks.
+/// Splits the text at the spaces that are not between a pair of backticks.
 pub(super) fn split_words(text: &str) -> impl Iterator<Item = &str> {
     let mut backticks_left = text.matches('`').count() / 2 * 2;
     text.split(move |character| {

@@ -14,7 +14,7 @@ fn runbook_name(finding: &Finding, backend: BackendKind) -> Option<&'static str>
     finding.check.runbook_page(backend).map(|page| page.name)
 }
 
-/// By name. A map for each of 80,000 findings, as a check of 1000 clusters has them, takes 45 MiB.
+/// Sorts the evidence by name. A map for each of 80,000 findings, as a check of 1000 clusters has them, takes 45 MiB.
 fn sort_evidence(finding: &Finding) -> Box<[(&'static str, serde_json::Value)]> {
     let mut evidence: Vec<_> =
         finding.evidence.iter().map(|(name, value)| (*name, value.to_json())).collect();

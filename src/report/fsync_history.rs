@@ -17,7 +17,7 @@ pub struct FsyncPoint {
     pub ms: f64,
 }
 
-/// By the name of the member.
+/// The fsync points of each member, by its name.
 #[derive(Debug, Default)]
 pub struct FsyncHistory(pub BTreeMap<String, VecDeque<FsyncPoint>>);
 

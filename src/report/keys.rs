@@ -173,7 +173,7 @@ pub struct RestoreReport {
 #[derive(Debug)]
 pub struct RestoredKeys {
     decisions: SpooledList<KeyDecision>,
-    /// Of those that are written.
+    /// The fates of the keys that are written.
     fates: Vec<KeyFate>,
     deleted_again: BTreeSet<Vec<u8>>,
 }

@@ -52,7 +52,7 @@ fn member_report(member: &Member, native: &NativeFacts, now: Timestamp) -> Membe
     }
 }
 
-/// To the microsecond: more digits would only be noise.
+/// Rounds to the microsecond: more digits would only be noise.
 fn round_to_micros(ms: f64) -> f64 {
     (ms * 1000.0).round() / 1000.0
 }

@@ -57,7 +57,6 @@ pub struct ListedMemberReport {
 }
 
 impl MemberListReport {
-    /// Makes the document.
     pub fn new(taken_at: Timestamp, facts: &Facts) -> Self {
         let mut members: Vec<ListedMemberReport> =
             facts.common.members.iter().map(listed_member_report).collect();

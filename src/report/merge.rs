@@ -52,7 +52,7 @@ impl ClusterReport {
 
 /// One report that was read.
 pub struct ReportPart {
-    /// Its file.
+    /// The file that the part came from.
     source: String,
     taken_at: Timestamp,
     report: CheckReport,

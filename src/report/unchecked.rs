@@ -12,7 +12,7 @@ use crate::quorum::QuorumState;
 const NO_BACKEND: &str = "unknown";
 
 impl ClusterReport {
-    /// For a cluster of the config file.
+    /// Builds the report for a cluster of the config file that could not be checked.
     pub fn from_failure(name: &str, config: &Config, fail_on: FailOn, failure: &Failure) -> ClusterReport {
         let backend = config.clusters.get(name).map_or(NO_BACKEND, |cluster| cluster.backend.name());
         let remedy = failure

@@ -36,7 +36,7 @@ impl Verdicts {
         Verdicts::from_fn(|concern| clusters.iter().filter_map(|cluster| cluster.verdicts.get(concern)).max())
     }
 
-    /// Of a cluster that was not asked.
+    /// The verdicts of a cluster that was not asked.
     pub(super) fn unknown() -> Verdicts {
         Verdicts::from_fn(|_| Some(ClusterVerdict::Unknown))
     }
@@ -148,11 +148,11 @@ impl ClusterReport {
         self.outcome > judge_results(&results, self.find_fail_on())
     }
 
-    /// Why data safety is not ok although no check has failed.
+    /// Returns why data safety is not ok although no check has failed.
     fn find_missing_evidence(&self) -> Option<&'static str> {
         let is_judged =
             |finding: &FindingReport| finding.check == "snapshot-age" && finding.status != Status::Unknown;
-        // Also what is out of sight of this machine, and so fails no gate.
+        // This includes what this machine cannot see, and what therefore fails no gate.
         let is_unproven = |finding: &FindingReport| {
             ["snapshot-age", "snapshot-restorable"].contains(&finding.check)
                 && finding.status == Status::Unknown
@@ -214,7 +214,7 @@ impl FindingReport {
     }
 }
 
-/// Worst first.
+/// The variants are ordered worst first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Standing {
     Critical,

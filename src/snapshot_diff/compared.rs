@@ -37,7 +37,7 @@ pub(super) enum ComparedContent {
 /// A database, alone or in a data directory.
 pub(super) struct ComparedDatabase {
     pub(super) database: EtcdDatabase,
-    /// Hex ids.
+    /// The member ids, in hex.
     pub(super) members: Vec<String>,
     pub(super) keys: EtcdKeys<FileSource>,
 }

@@ -30,7 +30,7 @@ use std::time::Duration;
 pub struct DiffOptions<'a> {
     /// How many keys the report names.
     pub examples: usize,
-    /// For the hash of each member.
+    /// The time limit for the hash of each member.
     pub timeout: Duration,
     pub now: Timestamp,
     pub host_name: &'a str,
@@ -124,7 +124,7 @@ pub fn compare_files(a: &ComparedFile, b: &ComparedFile, examples: usize) -> Res
         _ => Vec::new(),
     };
     let same_position = match a.backend() {
-        // Their positions also count entries that change no key.
+        // The positions of these systems also count entries that change no key.
         BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => true,
         BackendKind::Etcd => a.position == b.position,
     };
@@ -211,7 +211,7 @@ pub fn compare_with_cluster(
     Ok(DiffReport { members, ..describe_cluster(verdict, file.describe(), &cluster, since) })
 }
 
-/// For a system whose members keep no earlier states.
+/// Compares keys, for a system whose members keep no earlier states.
 fn compare_keys_with_cluster(
     fetched: FetchedBackup,
     cluster: &LiveCluster<'_>,

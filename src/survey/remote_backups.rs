@@ -11,7 +11,7 @@ use crate::transport::Deadline;
 use futures_util::future::join_all;
 use std::path::Path;
 
-/// Of one host, from the last name on: quorate's names sort by time. Each manifest is a command over SSH.
+/// The limit of manifests read from one host, from the last name on: quorate's names sort by time. Each manifest is a command over SSH.
 const MAX_MANIFESTS: usize = 8;
 
 /// Only on the host of a member, where `snapshots` can be a directory of each host. `machine` is the name of this host.

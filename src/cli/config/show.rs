@@ -51,7 +51,7 @@ struct SettingReport {
 }
 
 pub(super) fn show_config(args: &ShowArgs, context: &Context) -> Result<u8, Failure> {
-    // Only what is valid is in force.
+    // Load the config first, because only a valid one is in force.
     let config = load_config(context)?;
     let file = find_config_file(context);
     let mut settings = match &file {

@@ -30,7 +30,7 @@ pub(super) struct GivenSnapshot {
     pub(super) path: PathBuf,
     /// Set if `path` is a temporary copy.
     pub(super) fetched: Option<FetchedBackup>,
-    /// Why a recovery would not take it.
+    /// Why a recovery would not use the snapshot.
     pub(super) objection: Option<Obstacle>,
 }
 
@@ -264,7 +264,7 @@ pub(super) fn prepare_drill(
     })
 }
 
-/// Its id, and the random end of that.
+/// Returns the id of a new drill, and the random suffix of that id.
 pub(super) fn name_drill(context: &Context) -> Result<(String, String), Failure> {
     let hex = random_hex::<2>()?;
     Ok((format!("drill-{}-{hex}", context.now().strftime("%Y%m%dt%H%M%Sz")), hex))

@@ -46,7 +46,7 @@ impl DrillTarget {
         Failure { kind: FailureKind::Undecided, ..Failure::failed(message) }
     }
 
-    /// Its own, or else the newest one of its release line that is installed.
+    /// Returns the cluster's own version, or else the newest one of its release line that is installed.
     pub(super) fn choose_version(&self, context: &Context) -> Option<String> {
         let own = self.cluster.version.as_ref()?;
         let search = ServerSearch { env: &context.env, cwd: &context.cwd };

@@ -20,7 +20,7 @@ const RELEASE_TIME: Duration = Duration::from_secs(5);
 
 const DEFAULT_GRACE: Duration = Duration::from_secs(5);
 
-/// Only the user may choose a shorter one.
+/// Only the user may choose a shorter grace period.
 const SHORTEST_DEFAULT_GRACE: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Args)]

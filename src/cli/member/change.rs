@@ -44,7 +44,7 @@ impl ChangeOptions {
         self.accept.to_acceptance(!self.yes && !self.dry_run)
     }
 
-    /// For a change of the list alone.
+    /// The timeout for a change of the member list alone.
     pub(super) fn list_timeout(&self) -> Duration {
         self.timeout.unwrap_or(Duration::from_secs(60))
     }

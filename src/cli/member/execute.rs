@@ -244,7 +244,7 @@ fn leaves_server_running(subject: &ObservedCluster, changes: &[MembershipChange]
         _ => false,
     };
     match subject.target.backend {
-        // Its server ends when it learns of its removal.
+        // An etcd server ends when it learns of its removal.
         BackendKind::Etcd => false,
         BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {
             changes.iter().any(removes_live_member)

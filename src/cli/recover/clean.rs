@@ -178,7 +178,7 @@ impl CleanWork<'_> {
     }
 }
 
-/// The one run of this cluster that has ended, and has old data by its journal.
+/// Finds the only run of this cluster that has ended, and has old data by its journal.
 fn find_run_with_old_data(run_dirs: &RunDirs, target: &Target) -> Result<Option<String>, Failure> {
     let mut runs = run_dirs.list_runs()?;
     runs.retain(|run| {
@@ -195,7 +195,7 @@ fn find_run_with_old_data(run_dirs: &RunDirs, target: &Target) -> Result<Option<
     Err(runs.iter().map(offer).fold(failure, Failure::hint))
 }
 
-/// With the first reason of each host.
+/// Describes the old data that could not be inspected, with the first reason for each host.
 fn describe_unseen(found: &[OldData]) -> Option<String> {
     let mut hosts: Vec<(&String, &String)> = found
         .iter()

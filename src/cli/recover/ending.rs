@@ -41,7 +41,7 @@ pub(super) fn run_to_end(
         RunMode::Resume => read_back_key_restore(session.plan, session.target, context),
         RunMode::Run | RunMode::Rollback | RunMode::Abandon => Ok(Vec::new()),
     };
-    // Its failure comes last: the operator must learn first that the run has ended.
+    // A failure to encrypt is reported last: the operator must learn first that the run has ended.
     let encrypted = encrypt_plain_copies(session.target, &session.plan.run_id, context);
     if let Some(path) =
         session.plan.find_present_copy().and_then(find_copy).filter(|_| session.way != RunMode::Rollback)

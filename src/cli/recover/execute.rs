@@ -88,7 +88,7 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
         plan.purpose == Purpose::Keys && way == RunMode::Rollback && !journal::is_rolled_back(found.lines());
     if !plan.purpose.is_recovery() && journal::is_over(found.lines()) && !undoes_keys
         || journal::is_abandoned(found.lines())
-        // Its steps would not find their files.
+        // The run's steps would not find their files.
         || plan.encrypts_copies && way == RunMode::Resume && journal::is_over(found.lines())
     {
         let state = crate::report::upkeep::name_run_state(found.lines());

@@ -43,7 +43,7 @@ pub(super) fn fetch_backup(
         return Err(Failure::usage("scripts need a plain snapshot")
             .hint(advice!("write one, and give that: {rebuild}", rebuild)));
     }
-    // That of an unfinished run would count as abandoned there.
+    // The copy of an unfinished run would count as abandoned there.
     let dir = find_copies_dir(target, context).filter(|_| !has_unfinished_run(target, context));
     dir.iter().try_for_each(|dir| private::create_private_dir(dir))?;
     let cluster = DeclaredCluster::new(ClusterOrigin::from_target(target, &context.host_name()), context)?;

@@ -30,7 +30,7 @@ pub(super) fn replace_run(
     run_dirs: &RunDirs,
     context: &Context,
 ) -> Result<u8, Failure> {
-    // Also if its host answers: the member has failed there once.
+    // The member counts as lost even if its host answers, because it has failed there once.
     let (mut target, lost) = (target.clone(), journal::list_lost_members(lines));
     target
         .members

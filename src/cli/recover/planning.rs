@@ -37,14 +37,14 @@ pub(super) struct PlannedRecovery {
     pub(super) target: Target,
     /// The plain and the compacted copy of a backup, where the plan needs one.
     pub(super) fetched: Vec<OpenedBackup>,
-    /// Of the identities with which the backup was read.
+    /// The public keys of the identities with which the backup was read.
     pub(super) public_keys: Vec<String>,
     pub(super) backup_login: Option<Auth>,
     /// The plan has already recorded the hazards that it accepts.
     pub(super) acceptance: Acceptance,
 }
 
-/// The one cluster that is meant.
+/// Returns the target, and fails unless there is exactly one.
 pub(super) fn resolve_target(args: &TargetArgs, context: &Context) -> Result<Target, Failure> {
     let Settings { mut targets, .. } = load_settings(args, context)?;
     if targets.len() > 1 {

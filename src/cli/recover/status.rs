@@ -204,7 +204,7 @@ fn report_foreign_run(stored: &StoredRun, copies: &SharedRuns<'_>) -> Result<Run
     })
 }
 
-/// Lines.
+/// Returns whole lines, each with its newline.
 fn describe_holder(stored: &StoredRun, target: &Target, context: &Context) -> String {
     let entry = &stored.entry;
     let time = crate::value::format_rfc3339(entry.written_at);

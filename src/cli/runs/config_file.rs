@@ -19,7 +19,7 @@ use futures_util::future::join_all;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// For an endpoint that belongs to no member. It covers one repetition of a lost SYN.
+/// The timeout for an endpoint that belongs to no member. It covers one repetition of a lost SYN.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(1500);
 
 pub(in crate::cli) struct UpdatedConfig {

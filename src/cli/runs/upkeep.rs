@@ -156,7 +156,7 @@ impl<'a> UpkeepRun<'a> {
         Ok(found.unwrap_or_else(|why| Some(RestartObstacle::Binding(why.to_string()))))
     }
 
-    /// With the commands of etcdctl as they work for the operator.
+    /// Rewrites the plan's etcdctl commands so that they work for the operator.
     pub(in crate::cli) fn complete_commands(&self, mut plan: Plan) -> Plan {
         let call = build_etcdctl_call(&self.subject.target, self.context);
         let commands = plan.steps.iter_mut().flat_map(|step| &mut step.commands);

@@ -13,7 +13,7 @@ use crate::target::{Auth, LockScope, Secret, Target, TlsFiles};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-/// The one that is set, of the system's own variable and that of its fork. The fork's never goes to the system's own address.
+/// Chooses the system's own variable or that of its fork, whichever is set. The fork's never goes to the system's own address.
 fn choose_variable(names: &ClientVariables, name: Option<&str>, context: &Context) -> Option<String> {
     let list_set = |name: Option<&str>| {
         let of_fork = name.zip(names.fork_prefix).map(|(name, (own, fork))| name.replacen(own, fork, 1));
@@ -224,7 +224,7 @@ pub(super) fn warn_if_exposed(target: &Target, context: &Context) {
     }
 }
 
-/// Go's `strconv.ParseBool`.
+/// Follows Go's `strconv.ParseBool`.
 fn is_env_flag(context: &Context, name: &str, wanted: bool) -> bool {
     let words: &[&str] = if wanted { &["1", "t", "true"] } else { &["0", "f", "false"] };
     context.var(name).is_some_and(|text| words.contains(&text.to_ascii_lowercase().as_str()))

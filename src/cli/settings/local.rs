@@ -17,7 +17,7 @@ use crate::target::{Target, TlsFiles};
 use crate::transport::Deadline;
 use std::time::Duration;
 
-/// To read the processes and the files that they name.
+/// The time limit to read the processes and the files that they name.
 const SEARCH_TIMEOUT: Duration = Duration::from_secs(5);
 /// sudo starts once for each file that is read.
 const SUDO_SEARCH_TIMEOUT: Duration = Duration::from_secs(30);

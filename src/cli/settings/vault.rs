@@ -9,7 +9,7 @@ use crate::target::Target;
 
 pub(super) fn is_found_last(backend: BackendKind) -> bool {
     match backend {
-        // Its variables and servers are common beside those of the other systems.
+        // Vault's variables and servers are common beside those of the other systems.
         BackendKind::Vault => true,
         BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Consul => false,
     }

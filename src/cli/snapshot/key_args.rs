@@ -92,7 +92,7 @@ impl KeyArgs {
         self.from_time.map(|time| time.resolve(context.now())).transpose()
     }
 
-    /// The oldest first.
+    /// Returns the moments, oldest first.
     pub(super) fn choose_moments(
         &self,
         selectors: Vec<Selector>,

@@ -16,7 +16,7 @@ const LINE_INTERVAL: Duration = Duration::from_secs(3);
 /// Shows the saving of snapshots on stderr.
 pub(super) struct SaveDisplay<'w> {
     context: &'w Context,
-    /// Of the latest stream.
+    /// The progress of the latest stream.
     progress: RefCell<Option<Progress<'w>>>,
     has_lines: bool,
 }
@@ -26,7 +26,7 @@ impl<'w> SaveDisplay<'w> {
         SaveDisplay { context, progress: RefCell::default(), has_lines: true }
     }
 
-    /// Only the progress of a long stream is left.
+    /// Turns off the lines, so that only the progress of a long stream is shown.
     pub(super) fn without_lines(self) -> SaveDisplay<'w> {
         SaveDisplay { has_lines: false, ..self }
     }

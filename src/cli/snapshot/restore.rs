@@ -231,7 +231,7 @@ fn make_plan(
     };
     let mut restore = KeyRestore::begin(&run.upkeep, &cluster, &options)?;
     let own = DeclaredCluster::new(ClusterOrigin::from_target(&subject.target, &machine), context)?;
-    // Its filter borrows from this function.
+    // The reader's filter borrows from this function.
     let mut reader: BackupReader<'_> = reader;
     let filter = if place.is_cluster() { place.to_filter() } else { own.to_preference() };
     reader.cluster = args.keys.cluster.as_deref().map_or(filter, ClusterFilter::Named);

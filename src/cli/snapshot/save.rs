@@ -158,7 +158,7 @@ impl SharedSaveArgs {
 }
 
 impl<'a> SaveRequest<'a> {
-    /// As `quorate backup` without options.
+    /// The same request as `quorate backup` without options.
     pub(super) fn for_recovery(stem: &'a str, target: &Target) -> SaveRequest<'a> {
         let (timeout, idle) = (target.raise_timeout(Duration::from_secs(5)), Duration::from_secs(30));
         SaveRequest {

@@ -192,7 +192,7 @@ fn add_joiner(members: &mut Vec<ChangedMember>, name: &str, peer_urls: &[String]
     }
 }
 
-/// As `peer_url` of the config file has it.
+/// Formats the URLs as the setting `peer_url` of the config file has them.
 fn format_peer_url(backend: BackendKind, peer_urls: &[String]) -> Option<String> {
     let first = peer_urls.first()?;
     match backend {

@@ -164,7 +164,7 @@ impl<'a> ClusterView<'a> {
             })
     }
 
-    /// Those of `urls` that `present` lacks, each once.
+    /// Returns the items of `urls` that `present` lacks, each once.
     fn select_missing(&self, urls: impl Iterator<Item = String>, present: &[String]) -> Vec<String> {
         let mut missing: Vec<String> = Vec::new();
         for url in urls {

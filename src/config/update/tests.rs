@@ -50,7 +50,7 @@ fn edit(text: &str, changes: &MemberChanges) -> Option<ConfigEdit> {
         .expect("both texts are valid")
 }
 
-/// The same run changes nothing a second time.
+/// Applies the changes, and asserts that applying them again changes nothing.
 #[track_caller]
 fn apply(text: &str, changes: &MemberChanges) -> ConfigEdit {
     let edited = edit(text, changes).expect("a change");

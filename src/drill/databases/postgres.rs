@@ -123,7 +123,7 @@ async fn connect(programs: &Path, socket_dir: &Path) -> io::Result<Session> {
     Ok(Session { psql, input, output: BufReader::new(output).lines() })
 }
 
-/// One connection.
+/// One connection to PostgreSQL, through psql.
 pub struct Session {
     psql: Child,
     input: ChildStdin,
@@ -134,7 +134,7 @@ pub struct Session {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Answer {
     pub rows: Vec<String>,
-    /// SQLSTATE.
+    /// The SQLSTATE code.
     pub code: String,
 }
 

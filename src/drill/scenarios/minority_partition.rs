@@ -34,7 +34,7 @@ async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<
     let (minority, majority) = members.split_at(1);
     let load = drill.start_writers(majority).await?;
     let mut client = drill.open_client(&minority[0]).await?;
-    // Its connection, and its session if it needs one, must be there when the network fails.
+    // The client's connection, and its session if it needs one, must be there when the network fails.
     writes.push(write_to_minority(drill, &mut *client, "before").await);
     let groups = format!("{}|{}", minority.join(","), majority.join(","));
     drill.lock_lab()?.partition(&groups)?;

@@ -16,7 +16,6 @@ use crate::backend::LocalBoxFuture;
 use crate::error::ErrorChain;
 use crate::facts::BackendKind;
 
-/// One scenario.
 #[derive(Debug)]
 pub struct Scenario {
     pub slug: &'static str,
@@ -31,7 +30,7 @@ pub struct Scenario {
 }
 
 impl Scenario {
-    /// Why it means nothing for this system; `None` if it does.
+    /// Returns why the scenario does not apply to this system, or `None` if it applies.
     pub fn unsuited_reason(&self, backend: BackendKind) -> Option<&'static str> {
         super::system::find_system(backend).explain_unsuited(self.slug)
     }

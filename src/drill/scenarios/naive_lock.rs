@@ -107,7 +107,7 @@ async fn read_redis_balance(client: &mut RedisClient) -> Result<u64, ErrorChain>
     Ok(client.call(&["GET", ACCOUNT]).await?.unwrap_or_default().parse()?)
 }
 
-/// The same with a lock of the lab's cluster, which protects two accounts.
+/// Runs the comparison with a lock of the lab's cluster, which protects two accounts.
 async fn compare_accounts(drill: &DrillContext<'_>, postgres: &PostgresServer) -> Result<(), ErrorChain> {
     let mut accounts = Accounts::open(drill, postgres).await?;
     let (a, balance) = accounts.pause_holder().await?;
@@ -147,7 +147,7 @@ async fn wait_for_lock<'s>(
 struct Accounts<'a> {
     drill: &'a DrillContext<'a>,
     system: &'static str,
-    /// Accepts every write.
+    /// This account accepts every write.
     cluster: ClusterAccount,
     /// Connections of the clients to the account in PostgreSQL, which checks the token.
     a_database: Session,

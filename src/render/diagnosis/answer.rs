@@ -13,11 +13,11 @@ const INDENT: &str = "  ";
 pub(in crate::render) enum Detail {
     /// The first cause and its first aid, in few rows whatever their length.
     Least,
-    /// Also its fix, and the names of other causes.
+    /// Adds the fix of the first cause, and the names of other causes.
     Short,
-    /// Also the first aid of the second cause.
+    /// Adds the first aid of the second cause.
     Usual,
-    /// Also how to confirm the first.
+    /// Adds how to confirm the first cause.
     Roomy,
     All,
 }
@@ -134,7 +134,7 @@ pub(in crate::render) fn list_risks(answer: &Answer, present: Present) -> Vec<Bl
         .collect()
 }
 
-/// Of the harm that has a cause: the other is in the title of its block. Not yet escaped.
+/// Describes the harms that have a cause; any other harm is in the title of its block. The text is not escaped yet.
 pub(in crate::render) fn describe_harms(answer: &Answer, most: usize) -> String {
     let is_explained = |harm: &&Harm| answer.unexplained.iter().all(|open| open.kind != harm.kind);
     let (present, past): (Vec<&Harm>, _) =

@@ -16,7 +16,7 @@ use crate::value::format_millis;
 use answer::{BlockLimits, Detail, Present, list_risks, write_answer, write_block};
 use std::collections::BTreeMap;
 
-/// Without the row of the next prompt.
+/// The height of a screen, without the row of the next prompt.
 const SCREEN_ROWS: usize = 23;
 const SCREEN_COLUMNS: usize = 80;
 
@@ -154,7 +154,7 @@ pub(super) fn explain_no_harm(cluster: &ClusterReport, diagnosis: &DiagnosisRepo
 
 /// Figures that no explanation judges can show a fault that quorate does not know. On one screen, each gets one row or two.
 fn write_overview(cluster: &ClusterReport, diagnosis: &DiagnosisReport, detail: Detail, page: &mut Page) {
-    /// Of the name of a fact.
+    /// The width of the column with the name of a fact.
     const INDENT: usize = 14;
     let notes = list_sentences(&list_notes(cluster, diagnosis))
         .into_iter()

@@ -7,14 +7,14 @@ use crate::logs::abridge_message;
 use crate::report::ClusterReport;
 use crate::value::{format_bytes, format_count, format_millis};
 
-/// Of kinds, prefixes and clients in one line.
+/// At most this many kinds, prefixes or clients are named in one line.
 const NAMED: usize = 3;
 const MESSAGES: usize = 3;
 const NOTICES: usize = 2;
 /// A prefix with less is not named.
 const LEAST_PERCENT: f64 = 10.0;
 
-/// In a second.
+/// This threshold is in bytes per second.
 const NOTED_SENT_BYTES: f64 = 100_000.0;
 const NOTED_BUSY_SECONDS: f64 = 0.01;
 const NOTED_DISK_BYTES: f64 = 1e6;
@@ -134,7 +134,7 @@ fn describe_data(activity: &Activity) -> Option<String> {
 /// Shares of a part of the data would be false.
 fn name_stored(stored: &StoredKeys, keys: Option<u64>) -> String {
     match (stored.covers_all(), stored.keys.find_top(|totals| totals.count)) {
-        // Those in parentheses are not of the key-value store.
+        // Prefixes in parentheses do not belong to the key-value store.
         (true, Some((top, _))) if top.prefix.starts_with('(') => name_prefixes(&stored.keys, "records"),
         (true, _) => name_prefixes(&stored.keys, "keys"),
         (false, Some((top, _)))

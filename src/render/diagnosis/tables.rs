@@ -12,7 +12,7 @@ pub(in crate::render) struct Table {
 }
 
 impl Table {
-    /// Without the columns in which nothing is known.
+    /// Builds a table without the columns in which nothing is known.
     fn new<const N: usize>(
         title: &'static str,
         header: [&'static str; N],

@@ -14,7 +14,7 @@ use std::time::Duration;
 
 /// One output format of a drill.
 pub struct DrillFormat {
-    /// Its name after `-o`.
+    /// The format's name after `-o`.
     pub name: &'static str,
     /// What it is for, in a few words.
     pub about: &'static str,

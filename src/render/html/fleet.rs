@@ -8,7 +8,7 @@ use crate::value::{AgeStyle, format_age, format_count};
 use maud::{Html, html};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
-/// In a row; the filter knows all.
+/// A row names at most this many checks; the filter knows all of them.
 const NAMED_CHECKS: usize = 3;
 
 pub(super) fn draw_summary(page: &StatusPage<'_>) -> Html {

@@ -10,7 +10,7 @@ use crate::value::format_millis;
 use jiff::Timestamp;
 use maud::{Html, html};
 
-/// In units of the view box.
+/// The width, in units of the view box.
 const WIDTH: f64 = 1000.0;
 const PAST: (f64, f64) = (54.0, 780.0);
 const WINDOW: (f64, f64) = (810.0, 994.0);

@@ -33,7 +33,7 @@ const OLD_SECONDS: i64 = 120;
 pub struct ClusterView<'a> {
     pub report: &'a ClusterReport,
     pub checked_at: Timestamp,
-    /// With its limit in milliseconds.
+    /// The fsync history, with its limit in milliseconds.
     pub fsync: Option<(&'a FsyncHistory, f64)>,
 }
 
@@ -179,7 +179,7 @@ pub(super) fn write_html(report: &CheckReport, page: &mut Page) {
     writeln!(page, "{}", status.draw_fleet());
 }
 
-/// For the path `/runbooks/NAME`.
+/// Draws the page for the path `/runbooks/NAME`.
 pub fn draw_runbook(page: &runbook::Page, cluster: Option<&str>) -> String {
     let body = html! {
         header { a href="../" { "All clusters" } }
@@ -211,7 +211,7 @@ fn draw_document(title: &str, body: &Html) -> String {
     document.into_string()
 }
 
-/// Only for built-in pages. Their links lead to files of the repository, and become text.
+/// Use this only for built-in pages. Their links lead to files of the repository, and become text.
 fn draw_markdown(text: &'static str, cluster: Option<&str>) -> Html {
     let cluster =
         cluster.map_or_else(|| "TARGET".to_owned(), |name| crate::quote::shell_join(&[escape(name)]));

@@ -15,7 +15,7 @@ const BOTTOM: f64 = 92.0;
 /// A line ends where a member was not seen for longer.
 const MAX_GAP_SECONDS: i64 = 150;
 
-/// As many as page.css has.
+/// The number of colours that page.css defines.
 const COLOURS: usize = 5;
 
 pub(super) fn draw_plot(history: &FsyncHistory, limit_ms: f64, now: i64) -> Html {

@@ -32,7 +32,7 @@ sudo -n -u "${SUDO_USER:-root}" mkdir -p -- "$state" 2>/dev/null || true
 pub struct Script {
     /// What to call it: `01-localhost.sh`.
     pub file: String,
-    /// On which of the plan's hosts it is run.
+    /// The host of the plan on which the script runs.
     pub host: String,
     pub text: String,
 }
@@ -47,7 +47,6 @@ pub struct EtcdctlAccess {
 }
 
 impl EtcdctlAccess {
-    /// Of a target.
     pub fn from_target(target: &Target) -> EtcdctlAccess {
         let user = match &target.auth {
             Some(Auth::Password { user, .. }) => Some(user.clone()),

@@ -8,7 +8,7 @@ use crate::report::{ClusterReport, FindingReport, Standing};
 /// How much of an entry is shown. Least first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Detail {
-    /// One row.
+    /// The entry takes one row.
     Line,
     /// Two rows, and its runbook.
     Short,
@@ -20,7 +20,7 @@ pub(super) enum Detail {
 pub(super) struct Entry<'a> {
     pub(super) standing: Standing,
     pub(super) concern: Concern,
-    /// Never empty.
+    /// An entry has at least one finding.
     pub(super) findings: Vec<&'a FindingReport>,
     /// Checks that fail only because of the findings.
     pub(super) consequences: Vec<&'static str>,
