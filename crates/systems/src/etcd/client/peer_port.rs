@@ -22,6 +22,8 @@ pub(super) struct PeerResponse {
     answer: Result<PeerMembers, Trouble>,
     clock: Observed<ClockOffset>,
     took_ms: f64,
+    /// How long the client port was waited for.
+    limit_ms: f64,
 }
 
 /// A round trip between members takes less than the heartbeat interval, 100 ms by default.
@@ -42,9 +44,10 @@ pub(super) async fn query_peer(
     now: Timestamp,
     deadline: Deadline,
 ) -> PeerResponse {
+    let limit_ms = deadline.elapsed_ms() + deadline.remaining().as_secs_f64() * 1000.0;
     let failed = |url, trouble: Trouble| {
         let clock = Observed::unknown(&trouble);
-        PeerResponse { url, answer: Err(trouble), clock, took_ms: f64::INFINITY }
+        PeerResponse { url, answer: Err(trouble), clock, took_ms: f64::INFINITY, limit_ms }
     };
     let Some(http) = http else {
         return failed(url, Trouble::new(TroubleKind::TlsFailure, "the TLS material makes no HTTP client"));
@@ -69,7 +72,7 @@ pub(super) async fn query_peer(
         Ok(theirs) => Observed::Known(peer_clock_offset(theirs, now, sent, received)),
         Err(trouble) => Observed::unknown(trouble),
     };
-    PeerResponse { url, answer, clock, took_ms: received - began }
+    PeerResponse { url, answer, clock, took_ms: received - began, limit_ms }
 }
 
 fn peer_clock_offset(theirs: Timestamp, start: Timestamp, sent_ms: f64, received_ms: f64) -> ClockOffset {
@@ -84,6 +87,12 @@ impl PeerResponse {
     /// Whether both requests together took much less time than a client waits.
     pub(super) fn is_prompt(&self) -> bool {
         self.took_ms <= PROMPT_MS
+    }
+
+    /// Whether a silent client port has had clearly more time than this port has needed. With a short `--timeout`, a busy member
+    /// that has a leader answers on one port and misses the other.
+    fn outruns_client_port(&self) -> bool {
+        self.is_prompt() && self.limit_ms >= PROMPT_MS + self.took_ms
     }
 
     pub(super) fn has_answered(&self) -> bool {
@@ -201,7 +210,7 @@ impl PeerResponses {
             let note = format!("; its peer port {} {answers}, so the process runs", response.url);
             add_running_note(trouble, &note);
             // etcd answers clients only once it has found a leader. Where the peer port is slow, too, the machine is busy.
-            if trouble.kind == TroubleKind::NoAnswer && response.is_prompt() {
+            if trouble.kind == TroubleKind::NoAnswer && response.outruns_client_port() {
                 member.leader = Observed::Known(None);
             }
             for endpoint in common.endpoints.iter_mut().filter(|e| Some(&e.url) == member.endpoint.as_ref()) {
@@ -253,11 +262,32 @@ mod tests {
 
     fn answered_peer(url: &str) -> PeerResponse {
         let answer = PeerMembers { cluster_id: Some("c1".into()), members: BTreeMap::new() };
-        PeerResponse { url: url.into(), answer: Ok(answer), clock: Observed::default(), took_ms: 1.0 }
+        PeerResponse {
+            url: url.into(),
+            answer: Ok(answer),
+            clock: Observed::default(),
+            took_ms: 1.0,
+            limit_ms: 2000.0,
+        }
     }
 
     fn listed_member(urls: &[&str]) -> ListedMember {
         ListedMember { peer_urls: urls.iter().map(|u| (*u).to_owned()).collect(), ..ListedMember::default() }
+    }
+
+    #[test]
+    fn a_client_port_that_had_too_little_time_shows_no_lack_of_a_leader() {
+        let find_leader = |limit_ms| {
+            let peer = PeerResponse { limit_ms, ..answered_peer("http://10.0.0.1:2380") };
+            let mut common =
+                super::super::open_sample().connection.common_facts(Observed::unknown("in a test"));
+            let trouble = Some(Trouble::new(TroubleKind::NoAnswer, "no answer within the deadline"));
+            common.members = vec![Member { peer_urls: vec![peer.url.clone()], trouble, ..Member::default() }];
+            PeerResponses::new(vec![peer]).mark_reachable(&mut common);
+            common.members[0].leader.known().cloned()
+        };
+        assert_eq!(find_leader(2000.0), Some(None));
+        assert_eq!(find_leader(20.0), None);
     }
 
     #[test]
@@ -267,6 +297,7 @@ mod tests {
             answer: Err(Trouble::new(TroubleKind::ConnectionRefused, "nothing listens on that port")),
             clock: Observed::default(),
             took_ms: f64::INFINITY,
+            limit_ms: 2000.0,
         };
         let peers = PeerResponses::new(vec![refused, answered_peer("http://b:1")]);
         let both = peers.member_view(&listed_member(&["http://a:1", "http://b:1"]));
