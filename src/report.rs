@@ -384,8 +384,10 @@ impl ConfigLocation {
 impl ClusterReport {
     /// The kinds of upkeep that run now.
     pub fn list_upkeep(&self) -> impl Iterator<Item = &'static str> {
-        let is_defragmenting =
-            self.members.iter().any(|member| member.trouble.as_deref() == Some("defragmenting"));
+        let is_defragmenting = self
+            .members
+            .iter()
+            .any(|member| member.trouble.as_deref() == Some(crate::facts::Trouble::defragmenting().name()));
         self.is_restarting.then_some("restart").into_iter().chain(is_defragmenting.then_some("defrag"))
     }
 

@@ -128,7 +128,7 @@ fn write_head(report: &CheckReport, cluster: &ClusterReport, page: &mut Page) {
     write_members(cluster, page);
     let mut unreachable = cluster.unreachable.clone();
     if !page.style.verbose && unknowns::lacks_token(cluster) {
-        unreachable.retain(|address| address.diagnosis != "permission-denied");
+        unreachable.retain(|address| address.diagnosis != crate::facts::TroubleKind::PermissionDenied.name());
     }
     write_unreachable(&unreachable, &cluster.members, page);
 }

@@ -57,6 +57,13 @@ impl ErrorChain {
         Advised { source: self, advice: advice.into() }.into()
     }
 
+    /// Puts the words of this error into another sentence. The advice stays a value, and follows that sentence.
+    #[must_use]
+    pub fn reword(&self, sentence: impl FnOnce(&str) -> String) -> ErrorChain {
+        let (words, advice) = self.split_advice();
+        advice.into_iter().fold(ErrorChain::msg(sentence(&words)), ErrorChain::advise)
+    }
+
     /// What has happened, and what to do about it.
     pub fn split_advice(&self) -> (String, Option<Advice>) {
         let text = self.to_string();

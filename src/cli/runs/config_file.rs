@@ -60,10 +60,14 @@ pub(in crate::cli) fn update_config_file(
             },
             target: apply_to_target(edit.cluster, target),
         },
-        Err(failure) => unchanged(format!(
-            "The config file is not updated: {}. `quorate config check` shows what to change.\n",
-            failure
-        )),
+        Err(failure) => {
+            let why = failure.to_string();
+            let advice = crate::advice::advice!(
+                "The config file is not updated: {why}. `quorate config check` shows what to change.\n",
+                why
+            );
+            unchanged(context.phrase_advice(&advice, target))
+        }
     }
 }
 

@@ -122,6 +122,7 @@ pub(super) fn run_follow(args: &FollowArgs, context: &Context) -> Result<u8, Fai
         hash_every: args.hash_every,
         machine: context.host_name(),
         clock: Arc::new(move || clock.now()),
+        check_command: context.complete_command(&"check".into(), Some(target)),
         notify: Arc::new(notify),
     };
     interrupt::catch_ctrl_c_and_term();

@@ -54,7 +54,7 @@ impl Upkeep<'_> {
 
     /// Why a member does not serve, as a phrase.
     fn describe_absence(&self, member: &Member) -> Option<String> {
-        Some(MemberRef::from(member).find_serving(&self.facts.common).err()?.into_reason())
+        Some(MemberRef::from(member).find_serving(&self.facts.common).err()?.into_reason().to_string())
     }
 
     fn require_quorum(&self) -> Result<(), Refusal> {

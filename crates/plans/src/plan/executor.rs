@@ -338,7 +338,9 @@ impl<'a> Executor<'a> {
             },
             false => apply.await,
         };
-        if let (Err(why), false) = (&answer, self.plan.purpose.is_recovery()) {
+        if let Err(why) = &answer
+            && (!self.plan.purpose.is_recovery() || is_storage_fault(why))
+        {
             return Err(self.record_failure(step, why.clone())?);
         }
         let watch = self.describe_watch(Some(step));
@@ -422,6 +424,11 @@ impl<'a> Executor<'a> {
         let now = (self.clock)();
         self.journal.append(record, now)
     }
+}
+
+/// The effect of such a change can show although it is not on the disk, so a look does not prove it.
+fn is_storage_fault(error: &ErrorChain) -> bool {
+    error.find().is_some_and(crate::host::HostError::is_storage_fault)
 }
 
 /// Such an action mostly waits for a leader, and can be broken off as safely as its process can be killed.

@@ -72,7 +72,7 @@ impl LiveDriver {
                 Err(MemberChangeError::NotAsked(trouble)) => return Ok(Some(trouble.to_string())),
                 Err(MemberChangeError::Refused(why)) => return Ok(Some(why)),
             };
-            Err(Delay::Surprise(why))
+            Err(Delay::Surprise(ErrorChain::msg(why)))
         });
         match refusal.await {
             Ok(None) => Ok(()),

@@ -3,7 +3,7 @@
 use super::driver::LiveDriver;
 use super::operation::describe_sealed;
 use super::supervisor::Delay;
-use crate::error::ErrorChain;
+use crate::error::{ErrorChain, format_err};
 use crate::facts::{CommonFacts, Facts, Member, Observed, Role};
 use crate::quorum;
 use schemars::JsonSchema;
@@ -45,32 +45,40 @@ impl MemberRef {
             quorum::list_serving_voters(facts).filter(|voter| Some(&voter.id) != own),
         ) {
             true => Ok(()),
-            false => Err(Delay::Surprise(format!("the other voters have no quorum without {}", self.name))),
+            false => {
+                Err(Delay::Surprise(format_err!("the other voters have no quorum without {}", self.name)))
+            }
         }
     }
 
     /// The member, if it answers, follows a leader, and has the vote that it had.
     pub(crate) fn find_serving<'a>(&self, facts: &'a CommonFacts) -> Result<&'a Member, Delay> {
         let name = &self.name;
-        let member =
-            self.find(facts).ok_or_else(|| Delay::Surprise(format!("{name} is not in the member list")))?;
+        let member = self
+            .find(facts)
+            .ok_or_else(|| Delay::Surprise(format_err!("{name} is not in the member list")))?;
         match &member.trouble {
-            _ if !member.started => Err(Delay::Surprise(format!("{name} has never started"))),
+            _ if !member.started => Err(Delay::Surprise(format_err!("{name} has never started"))),
             Some(trouble) if trouble.is_defragmenting() => {
-                Err(Delay::Expected(format!("{name} is being defragmented")))
+                Err(Delay::Expected(format_err!("{name} is being defragmented")))
             }
             Some(trouble) if !member.reachable => {
-                Err(Delay::Surprise(format!("{name} does not answer ({})", trouble.name())))
+                Err(Delay::Surprise(format_err!("{name} does not answer ({})", trouble.name())))
             }
-            _ if !member.reachable => Err(Delay::Surprise(format!("{name} does not answer"))),
-            _ if member.role == Role::Sealed => {
-                Err(Delay::Expected(describe_sealed(name, &self.endpoint, None, facts.workload.as_ref())))
+            _ if !member.reachable => Err(Delay::Surprise(format_err!("{name} does not answer"))),
+            _ if member.role == Role::Sealed => Err(Delay::Expected(ErrorChain::msg(describe_sealed(
+                name,
+                &self.endpoint,
+                None,
+                facts.workload.as_ref(),
+            )))),
+            _ if member.role == Role::Uninitialized => {
+                Err(Delay::Surprise(format_err!("{name} has no data")))
             }
-            _ if member.role == Role::Uninitialized => Err(Delay::Surprise(format!("{name} has no data"))),
             _ if member.leader == Observed::Known(None) => {
-                Err(Delay::Surprise(format!("{name} has no leader")))
+                Err(Delay::Surprise(format_err!("{name} has no leader")))
             }
-            _ if self.voter && !member.voter => Err(Delay::Expected(format!("{name} has no vote yet"))),
+            _ if self.voter && !member.voter => Err(Delay::Expected(format_err!("{name} has no vote yet"))),
             _ => Ok(member),
         }
     }
@@ -83,7 +91,7 @@ pub(crate) fn check_members_serve<'a>(
 ) -> Result<(), Delay> {
     members.into_iter().try_for_each(|member| member.find_serving(facts).map(drop))?;
     let quorum = quorum::assess_quorum(facts);
-    if quorum.state.is_serving() { Ok(()) } else { Err(Delay::Surprise(quorum.why)) }
+    if quorum.state.is_serving() { Ok(()) } else { Err(Delay::Surprise(ErrorChain::msg(quorum.why))) }
 }
 
 /// Waits for a member to have applied what the others had when it first answered. A busy cluster is always a little ahead.
@@ -100,10 +108,10 @@ impl CatchUp {
         let applied = facts.list_applied();
         let name = &member.name;
         let own = applied.iter().find(|(id, _)| **id == found.id).map(|(_, own)| *own);
-        let own = own.ok_or_else(|| Delay::Expected(format!("{name} is not reported as up to date")))?;
+        let own = own.ok_or_else(|| Delay::Expected(format_err!("{name} is not reported as up to date")))?;
         let goal = *self.goal.get_or_insert(applied.iter().map(|(_, other)| *other).fold(own, u64::max));
         if own < goal {
-            return Err(Delay::Expected(format!(
+            return Err(Delay::Expected(format_err!(
                 "{name} is catching up: it is at {own}, and the others were at {goal}"
             )));
         }
@@ -116,9 +124,9 @@ impl LiveDriver {
     pub(super) async fn observe_same_cluster(&self) -> Result<Facts, Delay> {
         let facts = self.observe_members().await;
         match (&self.cluster_id, facts.common.cluster_ids.first()) {
-            (Some(planned), Some(found)) if planned != found => {
-                Err(Delay::Surprise(format!("the endpoints now belong to cluster {found}, not {planned}")))
-            }
+            (Some(planned), Some(found)) if planned != found => Err(Delay::Surprise(format_err!(
+                "the endpoints now belong to cluster {found}, not {planned}"
+            ))),
             _ => Ok(facts),
         }
     }
@@ -129,7 +137,9 @@ impl LiveDriver {
             let facts = self.observe_same_cluster().await?;
             check_members_serve(&facts.common, [])?;
             let voter = crate::backend::choose_voter(self.backend(), &facts, false);
-            voter.and_then(|voter| voter.endpoint.clone()).ok_or(Delay::Surprise("no voter answers".into()))
+            voter
+                .and_then(|voter| voter.endpoint.clone())
+                .ok_or_else(|| Delay::Surprise(format_err!("no voter answers")))
         })
         .await
     }

@@ -60,6 +60,8 @@ pub(crate) enum Fault {
     RequestLost(usize),
     /// It is done, but the answer is lost.
     AnswerLost(usize),
+    /// Its effect shows, but the disk fails at the fsync.
+    SyncFailed(usize),
 }
 
 /// The state of the model's hosts and clusters.
@@ -309,6 +311,15 @@ impl Driver for ModelDriver {
             Some(Fault::AnswerLost(at)) if at == number => {
                 let _ = self.state.borrow_mut().simulate(action);
                 Err(format_err!("lost"))
+            }
+            Some(Fault::SyncFailed(at)) if at == number => {
+                let _ = self.state.borrow_mut().simulate(action);
+                Err(crate::host::HostError::DiskFailed(crate::host::HostOperation::on_path(
+                    "n1",
+                    "sync",
+                    Path::new("/data"),
+                ))
+                .into())
             }
             _ => self.state.borrow_mut().simulate(action),
         }

@@ -13,7 +13,7 @@ use crate::host::Host;
 use crate::service::{RunStatus, ServiceManager};
 use crate::start::{ExpectedData, StartFault, StartScene, Starter, judge_start, judge_unread_history};
 use crate::transport::Deadline;
-use std::cell::RefCell;
+
 use std::path::Path;
 
 impl AnyOperation {
@@ -78,24 +78,19 @@ impl LiveDriver {
         let judge =
             |scene: &StartScene<'_>| judge_start(&starter, scene).filter(|found| found.fault.is_harmful());
         judge(&StartScene::worst(backend))?;
-        let latest = RefCell::new(None);
         let look = async || {
             let cluster = self.observe_members().await;
             let found = judge(&StartScene::around(starter.name, &cluster.common));
-            // The others may be in an election.
-            let delay = found
-                .as_ref()
-                .filter(|found| found.fault == StartFault::Outvotes)
-                .map(|found| found.why.clone());
-            latest.replace(found.map(|found| found.describe_harm(starter.name)));
-            delay
-                .map_or(Ok(()), |why| Err(Delay::Surprise(format!("{} must not start: {why}", starter.name))))
+            match found.map(|found| (found.fault, found.describe_harm(starter.name))) {
+                // The others may be in an election.
+                Some((StartFault::Outvotes, why)) => Err(Delay::Surprise(why)),
+                found => Ok(found.map(|(_, why)| why)),
+            }
         };
-        let stop = match self.supervisor() {
-            Ok(_) => self.wait_until(look).await.err(),
-            Err(_) => look().await.err().map(|delay| ErrorChain::msg(delay.into_reason())),
-        };
-        latest.into_inner().or(stop)
+        match self.supervisor() {
+            Ok(_) => self.wait_until(look).await.unwrap_or_else(Some),
+            Err(_) => look().await.unwrap_or_else(|delay| Some(delay.into_reason())),
+        }
     }
 
     /// One host can have missed the end of a run, so the others are asked too if it shows one.

@@ -120,14 +120,13 @@ impl RunSession<'_> {
                     RunMode::Rollback => executor.rollback(consent).await,
                     RunMode::Abandon => executor.abandon(consent).await,
                 };
-                // A step can have failed because of what the new holder has done.
-                if let Some(copy) = copy
-                    .as_ref()
-                    .filter(|_| !matches!(ended, Err(ExecutionError::Gate(GateError::TakenOver(_)))))
-                {
-                    copy.record(journal.lines(), consent).await?;
-                }
-                ended
+                let is_taken_over = |ended: &Result<(), ExecutionError>| {
+                    matches!(ended, Err(ExecutionError::Gate(GateError::TakenOver(_))))
+                };
+                let Some(copy) = copy.as_ref().filter(|_| !is_taken_over(&ended)) else { return ended };
+                let recorded = copy.record(journal.lines(), consent).await.map_err(ExecutionError::from);
+                // A step can have failed because of what the new holder has done. Any other error of the copy must not hide that of the step.
+                if is_taken_over(&recorded) { recorded } else { ended.and(recorded) }
             };
             lock.keep_during(consent, Box::pin(steps)).await
         };

@@ -3,7 +3,7 @@
 use super::driver::{LiveDriver, POLL_INTERVAL};
 use super::executor::CheckResult;
 use crate::diagnostic;
-use crate::error::{ErrorChain, bail};
+use crate::error::ErrorChain;
 use crate::facts::Facts;
 use crate::membership::MembershipChange;
 use crate::transport::Deadline;
@@ -40,12 +40,12 @@ pub trait Supervisor {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Delay {
     /// It passes by itself, but can take as long as the database is large.
-    Expected(String),
-    Surprise(String),
+    Expected(ErrorChain),
+    Surprise(ErrorChain),
 }
 
 impl Delay {
-    pub(crate) fn into_reason(self) -> String {
+    pub(crate) fn into_reason(self) -> ErrorChain {
         match self {
             Delay::Expected(why) | Delay::Surprise(why) => why,
         }
@@ -86,7 +86,8 @@ impl LiveDriver {
             let (why, until) = match look().await {
                 Ok(found) => return Ok(found),
                 Err(Delay::Expected(why)) => {
-                    wait.get_or_insert_with(|| diagnostic::Wait::begin(&why)).change_reason(&why);
+                    let words = why.to_string();
+                    wait.get_or_insert_with(|| diagnostic::Wait::begin(&words)).change_reason(&words);
                     (why, limit)
                 }
                 // It is not reset: a server that crashes again and again runs in between.
@@ -97,12 +98,12 @@ impl LiveDriver {
                 }
             };
             if supervisor.is_interrupted() {
-                bail!("interrupted while waiting: {why}");
+                return Err(why.context("interrupted while waiting"));
             }
             if until.remaining().is_zero() || self.needs_member_back.get() {
-                return Err(ErrorChain::msg(why));
+                return Err(why);
             }
-            reminder.remind(&why);
+            reminder.remind(&why.split_advice().0);
             diagnostic::pause(limit.poll_interval(POLL_INTERVAL)).await;
         }
     }

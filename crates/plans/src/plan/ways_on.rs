@@ -4,6 +4,7 @@ use super::executor::{ExecutionError, GateError};
 use super::journal::{self, Journal, JournalError, JournalLine, JournalRecord, StepProgress};
 use super::{AnyOperation, Phase, Plan, Step, Undo, list_held_members};
 use crate::advice::{ASSUME_DEAD, Advice, HostCommand, QuorateCommand, Repeat};
+use crate::error::ErrorChain;
 use crate::failure::{Failure, FailureKind};
 use crate::quote::shell_join;
 use crate::service::ServiceVerb;
@@ -157,7 +158,9 @@ impl StoppedRun<'_> {
         {
             // Nothing was done: this run is over, and the next plan begins afresh.
             let over = journal.append(JournalRecord::RolledBack, now);
-            let failure = Failure::refused(format!("{stop}; nothing was changed"));
+            let failure = Failure::refused(
+                ErrorChain::from(stop).reword(|stop| format!("{stop}; nothing was changed")),
+            );
             let needs_plan = over.is_ok() && self.plan.purpose.is_recovery();
             return match () {
                 () if is_locked_out => failure.hint(WAIT_FOR_HOLDER),

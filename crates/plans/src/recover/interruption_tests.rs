@@ -92,6 +92,31 @@ fn a_lost_request_or_answer_at_any_call_ends_the_same() {
 }
 
 #[test]
+fn a_disk_that_fails_at_the_fsync_stops_the_run_and_its_rollback_although_the_effect_shows() {
+    let layout = SampleLayout::Whole;
+    let (wanted, _, actions) = run_undisturbed(layout);
+    let plan = layout.plan();
+    for number in 0..actions {
+        let model = ModelDriver::new(layout.stuck_cluster(), Some(Fault::SyncFailed(number)));
+        let storage = MemoryStorage::default();
+        let stop = run_plan(&plan, &model, &storage).expect_err("the disk has failed");
+        assert!(stop.to_string().contains("input/output error"), "{number}: {stop}");
+        run_plan(&plan, &model, &storage).expect("resumes");
+        assert_eq!(*model.state.borrow(), wanted, "{number}");
+    }
+    let stop_rollback = |limit| {
+        let (mut model, storage) = (ModelDriver::new(layout.stuck_cluster(), None), MemoryStorage::default());
+        let _ = run_process(&plan, &model, &storage, false, limit);
+        let done = model.action_count();
+        model.fault = Some(Fault::SyncFailed(done));
+        let ended = run_process(&plan, &model, &storage, true, usize::MAX);
+        (model.action_count() > done).then_some(ended)
+    };
+    let ends: Vec<_> = (1..actions).filter_map(stop_rollback).collect();
+    assert!(!ends.is_empty() && ends.iter().all(Result::is_err), "{ends:?}");
+}
+
+#[test]
 fn one_late_answer_of_a_member_that_serves_does_not_stop_the_run() {
     let layout = SampleLayout::Whole;
     let plan = layout.plan();

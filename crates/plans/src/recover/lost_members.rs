@@ -358,7 +358,7 @@ fn advise_to_start(situation: &Situation, old: &CommonFacts, names: &[&String]) 
         let problem = member.and_then(|member| site.judge_start(member, ExpectedData::Any, common));
         if let Some(StartProblem { why, instead, .. }) = problem.filter(|problem| problem.fault.is_harmful())
         {
-            warnings = warnings.and(format!("Do not start {name} as it is: {why}. {instead}"));
+            warnings = warnings.and(format!("Do not start {name} as it is: {why}.")).and(instead);
         }
         // A start command of the config file can have a secret.
         if site.service.standing != ServiceState::Commands {

@@ -90,6 +90,7 @@ pub fn describe_failure(error: &io::Error) -> Trouble {
         io::ErrorKind::ConnectionRefused => {
             Trouble::new(TroubleKind::ConnectionRefused, "nothing listens on that port")
         }
+        io::ErrorKind::TimedOut => Trouble::new(TroubleKind::ConnectTimeout, error.to_string()),
         _ if error.to_string().contains("failed to lookup address") => {
             Trouble::new(TroubleKind::DnsFailure, error.to_string())
         }

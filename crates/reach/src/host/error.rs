@@ -21,6 +21,9 @@ pub enum HostError {
     /// The device is full, or the user's quota is used up.
     #[error("{0}: no space left")]
     NoSpace(HostOperation),
+    /// The disk or its file system has failed. A change may be visible, and still be lost at a reboot.
+    #[error("{0}: input/output error")]
+    DiskFailed(HostOperation),
     #[error("{0}: not on the same file system, so it cannot be renamed")]
     CrossDevice(HostOperation),
     /// Any other error.
@@ -50,6 +53,11 @@ pub enum HostError {
 }
 
 impl HostError {
+    /// Whether the disk has refused to store something. The last part of each change is its fsync.
+    pub fn is_storage_fault(&self) -> bool {
+        matches!(self, HostError::DiskFailed(_) | HostError::NoSpace(_))
+    }
+
     /// Whether the host may be there, and only needs more time. A machine that is off does not accept the connection.
     pub fn is_slow_answer(&self) -> bool {
         match self {
@@ -111,6 +119,9 @@ impl HostOperation {
             _ if trouble.error.raw_os_error() == Some(rustix::io::Errno::SRCH.raw_os_error()) => {
                 HostError::NotFound(self)
             }
+            _ if trouble.error.raw_os_error() == Some(rustix::io::Errno::IO.raw_os_error()) => {
+                HostError::DiskFailed(self)
+            }
             _ => self.refused_error(trouble.error),
         }
     }
@@ -126,6 +137,7 @@ impl HostOperation {
             () if ends(&["File exists"]) => HostError::Exists(self),
             () if ends(&["Permission denied", "Operation not permitted"]) => HostError::Permission(self),
             () if ends(&["No space left on device", "Disk quota exceeded"]) => HostError::NoSpace(self),
+            () if ends(&["Input/output error"]) => HostError::DiskFailed(self),
             () if ends(&["Invalid cross-device link"]) => HostError::CrossDevice(self),
             () => {
                 let hidden = crate::quote::secrets::hide_secrets(text.trim_end());
@@ -190,6 +202,7 @@ mod tests {
         ));
         assert!(matches!(parsed("head: '/File exists': Permission denied\n"), HostError::Permission(_)));
         assert!(matches!(parsed("x\ncat: write error: No space left on device"), HostError::NoSpace(_)));
+        assert!(parsed("sync: error syncing '/data': Input/output error").is_storage_fault());
         assert!(matches!(parsed("cp: '/No such file or directory' is odd"), HostError::Refused { .. }));
         assert!(parsed("").to_string().ends_with("without a message"));
     }

@@ -17,7 +17,7 @@ use super::coverage::Moment;
 use super::history::Window;
 use super::segment::{MAX_SEGMENT_BYTES, RecordedHash, SegmentHeader, name_segment, parse_segment};
 use super::{Recipients, Repository};
-use crate::advice::Advice;
+use crate::advice::{Advice, QuorateCommand};
 use crate::backend::{ObserveOptions, open_backend};
 use crate::diagnostic;
 use crate::error::{ErrorChain, format_err};
@@ -68,6 +68,8 @@ pub struct Follower {
     /// Host name of this machine.
     pub machine: String,
     pub clock: Arc<dyn Fn() -> Timestamp + Send + Sync>,
+    /// The command that checks the cluster, as the user has to type it.
+    pub check_command: QuorateCommand,
     /// Gets a line for the log. Text from servers is raw.
     pub notify: Arc<dyn Fn(&str) + Send + Sync>,
 }
@@ -251,9 +253,8 @@ impl Follower {
         let options = ObserveOptions::for_one_look(self.target.extend_timeout(ASK_TIMEOUT), (self.clock)());
         let mut facts = open_backend(&self.target)?.observe(&options).await;
         if facts.common.shows_several_clusters() {
-            let check = crate::suggest::suggest_command("check", &self.target, &[]);
             return Err(format_err!("split brain: nothing is saved while several clusters answer")
-                .advise(Advice::offer("see ", check)));
+                .advise(Advice::offer("see ", self.check_command.clone())));
         }
         quorum::mark_vouched_members(&mut facts);
         let quorum = quorum::assess_quorum(&facts.common);

@@ -231,10 +231,11 @@ fn check_was_compared(backups: &Backups, tally: &mut Tally) {
         None => return,
         Some(UnreadEvidence::Keys) => {
             "none of its keys could be read in the cluster; let this login read some, or raise --timeout"
+                .into()
         }
-        Some(UnreadEvidence::Term) => {
-            "it is from after a recovery, and no server has reported its term; use a token with the policy for checks"
-        }
+        Some(UnreadEvidence::Term) => Reason::nobody_to_ask(
+            "it is from after a recovery, and no server has reported its term; use a token with the policy for checks",
+        ),
     };
     tally.add_gap(
         Reason::about("whether the cluster has the data of the newest snapshot", why),

@@ -27,22 +27,24 @@ impl Condition for ChangesAllowed {
             let common = &facts.common;
             for planned in membership::plan_changes(common, &self.changes) {
                 if let ChangeVerdict::Refused { why, .. } = planned.forecast.verdict {
-                    return Err(Delay::Surprise(why));
+                    return Err(Delay::Surprise(ErrorChain::msg(why)));
                 }
             }
             if let Some(stopped) = &self.stopped {
                 let name = &stopped.name;
                 if self.is_dead && stopped.find(common).is_some_and(|member| member.reachable) {
-                    return Err(Delay::Surprise(format!("{name} answers again")));
+                    return Err(Delay::Surprise(format_err!("{name} answers again")));
                 }
                 let others = quorum::list_serving_voters(common).filter(|voter| voter.id != stopped.id);
                 if !quorum::have_quorum(common, others) {
-                    return Err(Delay::Surprise(format!("the other voters have no quorum without {name}")));
+                    return Err(Delay::Surprise(format_err!(
+                        "the other voters have no quorum without {name}"
+                    )));
                 }
             }
             supervisor
                 .find_forbidding_finding(&facts, &self.changes)
-                .map_or(Ok(()), |why| Err(Delay::Surprise(why)))
+                .map_or(Ok(()), |why| Err(Delay::Surprise(ErrorChain::msg(why))))
         };
         met_unless(driver.wait_until(look).await)
     }

@@ -28,7 +28,9 @@ impl Condition for MayRestart {
                 self.member.find(&facts.common).map_or_else(|| self.member.name.clone(), |m| m.label());
             match supervisor.judge_restart(facts, &name, &self.skipped) {
                 CheckResult::Yes => Ok(()),
-                CheckResult::No(why) | CheckResult::Unknown(why) => Err(Delay::Surprise(why)),
+                CheckResult::No(why) | CheckResult::Unknown(why) => {
+                    Err(Delay::Surprise(ErrorChain::msg(why)))
+                }
             }
         };
         met_unless(driver.wait_until(look).await)

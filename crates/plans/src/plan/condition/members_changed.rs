@@ -26,7 +26,7 @@ impl Condition for MembersChanged {
             driver.changes.borrow().iter().any(|asked| asked.change == self.change && asked.end.is_ok());
         let is_made = was_seen || {
             let facts =
-                driver.observe_same_cluster().await.map_err(|delay| ErrorChain::msg(delay.into_reason()))?;
+                driver.observe_same_cluster().await.map_err(crate::plan::supervisor::Delay::into_reason)?;
             let quorum = quorum::assess_quorum(&facts.common);
             // A rollback that starts a server may be what brings the quorum back. If its removal is committed later, it exits.
             let has_list = facts.common.unconfirmed_membership_reason().is_none();

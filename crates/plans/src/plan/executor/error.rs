@@ -60,10 +60,14 @@ pub enum ExecutionError {
         why: String,
     },
     #[error("step {step} could not be undone: {why}")]
-    UndoFailed { step: String, why: String },
-    /// A step of upkeep has failed, and the cluster does not serve. `rescue` says what was done about that, as a further sentence.
-    #[error("QUORUM LOST, clients cannot write: {why}{rescue}. The run has stopped: {cause}")]
-    QuorumLost { cause: String, why: String, rescue: String },
+    UndoFailed {
+        step: String,
+        #[source]
+        why: ErrorChain,
+    },
+    /// A step of upkeep has failed, and the cluster does not serve. The source also says what was done about that.
+    #[error("QUORUM LOST, clients cannot write: {0}")]
+    QuorumLost(#[source] ErrorChain),
     #[error(transparent)]
     Gate(#[from] GateError),
     #[error(transparent)]

@@ -3,6 +3,7 @@
 use super::{ExecutionError, Executor, StepEvent, StepWatch, Unmet, run_watched};
 use crate::consent::Consent;
 use crate::diagnostic::Activity;
+use crate::error::{ErrorChain, format_err};
 use crate::plan::journal::{self, JournalRecord, StepProgress};
 use crate::plan::leftovers::is_old_data;
 use crate::plan::run_files::ROLLED_BACK;
@@ -54,9 +55,7 @@ impl<'a> Executor<'a> {
             } else {
                 let watch = StepWatch::Upkeep { holds_unchanged_member: false };
                 let ended = run_watched(driver, &watch, undo).await;
-                ended.unwrap_or_else(|why| {
-                    Err(ExecutionError::UndoFailed { step: step.id.clone(), why: why.to_string() })
-                })?;
+                ended.unwrap_or_else(|why| Err(ExecutionError::UndoFailed { step: step.id.clone(), why }))?;
             }
             activity.end("ok");
         }
@@ -124,18 +123,21 @@ impl<'a> Executor<'a> {
             return Err(ExecutionError::NoReturn { step: id(), why });
         }
         if let Some(not) = self.find_unmet(step, pre).await? {
-            let why = format!("it requires that {}, but {}", not.what, not.why);
+            let why = format_err!("it requires that {}, but {}", not.what, not.why);
             return Err(self.record_undo_failure(step, why)?);
         }
         self.check_start(step, action).await?;
         self.announce(JournalRecord::Undoing { step: id() }, consent).await?;
         (self.emit)(StepEvent::Undoing { step: id() });
-        let answer = self.driver.apply(action, consent).await;
+        let answer = match self.driver.apply(action, consent).await {
+            Err(why) if super::is_storage_fault(&why) => return Err(self.record_undo_failure(step, why)?),
+            answer => answer,
+        };
         let settled = Deadline::after(Duration::from_secs(u64::from(step.settle_s)));
         while let Some(not) = self.find_unmet(step, effect).await? {
             if answer.is_err() || step.settle_s == 0 || !self.driver.wait_for_retry(settled).await {
                 return Err(
-                    self.record_undo_failure(step, answer.err().map_or(not.why, |why| why.to_string()))?
+                    self.record_undo_failure(step, answer.err().unwrap_or_else(|| ErrorChain::msg(not.why)))?
                 );
             }
         }
@@ -151,14 +153,18 @@ impl<'a> Executor<'a> {
             && let Some(not) = self.find_unmet(step, effect).await?
         {
             let why = format!("it was started again, but does not stay so: {}", not.why);
-            return Err(self.record_undo_failure(step, why)?);
+            return Err(self.record_undo_failure(step, ErrorChain::msg(why))?);
         }
         Ok(())
     }
 
-    fn record_undo_failure(&mut self, step: &Step, why: String) -> Result<ExecutionError, ExecutionError> {
-        self.append_record(JournalRecord::UndoFailed { step: step.id.clone(), why: why.clone() })?;
-        (self.emit)(StepEvent::Failed { step: step.id.clone(), why: why.clone() });
+    fn record_undo_failure(
+        &mut self,
+        step: &Step,
+        why: ErrorChain,
+    ) -> Result<ExecutionError, ExecutionError> {
+        self.append_record(JournalRecord::UndoFailed { step: step.id.clone(), why: why.to_string() })?;
+        (self.emit)(StepEvent::Failed { step: step.id.clone(), why: why.to_string() });
         Ok(ExecutionError::UndoFailed { step: step.id.clone(), why })
     }
 }

@@ -2,6 +2,7 @@
 
 use super::{ExecutionError, Executor, GateError, StepEvent, StepWatch, run_watched};
 use crate::consent::Consent;
+use crate::error::ErrorChain;
 use crate::plan::journal::{JournalRecord, STARTED_AGAIN, StepProgress};
 use crate::plan::{AnyOperation, Step, Undo};
 use crate::transport::Deadline;
@@ -76,6 +77,7 @@ impl<'a> Executor<'a> {
     ) -> Result<ExecutionError, ExecutionError> {
         let Some(why) = self.driver.find_lost_quorum().await else { return Ok(error) };
         let mut rescue = String::new();
+        let mut failed_start = None;
         if let Some(stop) = self.find_unchanged_stop(failed).await
             && let (AnyOperation::StopMember(stopped), Undo::By { action, .. }) = (&stop.action, &stop.undo)
         {
@@ -103,10 +105,17 @@ impl<'a> Executor<'a> {
                     })?;
                     format!(". {name} is unchanged, and was started again")
                 }
-                Err(why) => format!(". {name} could not be started again: {why}"),
+                Err(why) => {
+                    let (words, advice) = why.split_advice();
+                    failed_start = advice;
+                    format!(". {name} could not be started again: {words}")
+                }
             };
         }
-        Ok(ExecutionError::QuorumLost { cause: error.to_string(), why, rescue })
+        let (cause, advice) = ErrorChain::from(error).split_advice();
+        let whole = ErrorChain::msg(format!("{why}{rescue}. The run has stopped: {cause}"));
+        // The member that is down comes first.
+        Ok(ExecutionError::QuorumLost(failed_start.or(advice).into_iter().fold(whole, ErrorChain::advise)))
     }
 }
 

@@ -84,7 +84,7 @@ impl<'a> Connection<'a> {
             match answer.await {
                 // An older login may only have expired.
                 Err(trouble) if is_new && is_refused(&trouble) => Ok(Err(trouble.into())),
-                answer => answer.map(Ok).map_err(|trouble| Delay::Expected(trouble.to_string())),
+                answer => answer.map(Ok).map_err(|trouble| Delay::Expected(trouble.into())),
             }
         };
         self.driver.wait_until(attempt).await?

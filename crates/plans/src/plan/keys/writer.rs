@@ -99,7 +99,9 @@ impl<'a> KeyWriter<'a> {
             let facts = driver.observe_same_cluster().await?;
             let fits = need.check(&facts);
             match crate::quorum::assess_quorum(&facts.common) {
-                quorum if fits.is_err() && !quorum.state.is_serving() => Err(Delay::Expected(quorum.why)),
+                quorum if fits.is_err() && !quorum.state.is_serving() => {
+                    Err(Delay::Expected(ErrorChain::msg(quorum.why)))
+                }
                 _ => Ok(fits),
             }
         };

@@ -21,8 +21,7 @@ impl Operation for AwaitContainer {
     async fn apply(&self, driver: &LiveDriver, _: &Consent) -> Result<(), ErrorChain> {
         let mut catch_up = CatchUp::default();
         let look = async || {
-            let now =
-                self.container.read_instance(driver).await.map_err(|why| Delay::Expected(why.to_string()))?;
+            let now = self.container.read_instance(driver).await.map_err(|why| Delay::Expected(why))?;
             let state = format!("{} is {}", self.container.name, now.state);
             match self.container.is_replaced_by(&now) {
                 // Until then, an entry script may run a server of its own, which it stops again.
@@ -31,11 +30,13 @@ impl Operation for AwaitContainer {
                     if driver.target.backend.profile().members.starts_sealed {
                         catch_up.check(&driver.observe_same_cluster().await?, &self.member)?;
                     }
-                    Err(Delay::Expected(format!("{} runs, but is not ready yet", self.container.name)))
+                    Err(Delay::Expected(format_err!("{} runs, but is not ready yet", self.container.name)))
                 }
                 true if now.is_running => catch_up.check(&driver.observe_same_cluster().await?, &self.member),
-                true if now.has_failed => Err(Delay::Surprise(format!("{state}; see `quorate check`"))),
-                _ => Err(Delay::Expected(state)),
+                true if now.has_failed => {
+                    Err(Delay::Surprise(ErrorChain::msg(state).advise("see `quorate check`")))
+                }
+                _ => Err(Delay::Expected(ErrorChain::msg(state))),
             }
         };
         driver.wait_until(look).await.with_context(|| format!("{} has not come back", self.member.name))

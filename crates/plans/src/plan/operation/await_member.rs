@@ -38,15 +38,17 @@ impl StartService {
     pub(super) async fn check_runs(&self, driver: &LiveDriver) -> Result<(), Delay> {
         match read_status(driver, &self.host, &self.service, true)
             .await
-            .map_err(|why| Delay::Surprise(why.to_string()))?
+            .map_err(|why| Delay::Surprise(why.into()))?
         {
             RunStatus::Running => Ok(()),
             other => {
                 let service = self.service.manager.kind().describe();
-                Err(Delay::Surprise(format!(
-                    "{other}; see the log of {service} on {}, or `quorate check`",
-                    self.host
-                )))
+                let look = crate::advice::advice!(
+                    "see the log of {service} on {host}, or `quorate check`",
+                    service,
+                    host = self.host
+                );
+                Err(Delay::Surprise(format_err!("{other}").advise(look)))
             }
         }
     }

@@ -40,7 +40,7 @@ impl Operation for PromoteJoiner {
                 .filter(is_joiner)
                 .min_by_key(|member| member.name != self.name)
             {
-                Some(member) if !member.started => Err(Delay::Expected(format!(
+                Some(member) if !member.started => Err(Delay::Expected(format_err!(
                     "it has not connected: its server must listen at {}, the peer URL of member {}",
                     member.peer_urls.join(","),
                     member.id
@@ -49,7 +49,7 @@ impl Operation for PromoteJoiner {
                     let joiner = MemberRef { name: self.name.clone(), ..member.into() };
                     catch_up.check(&facts, &joiner).map(|()| joiner.id)
                 }
-                None => Err(Delay::Expected(format!("{} is not in the member list", self.name))),
+                None => Err(Delay::Expected(format_err!("{} is not in the member list", self.name))),
             };
             if found.is_err() {
                 self.started.check_runs(driver).await?;

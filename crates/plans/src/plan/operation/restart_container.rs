@@ -32,7 +32,7 @@ impl Operation for RestartContainer {
                 self.member.check_others_have_quorum(&common)?;
             }
             match platform.restart(consent, name, instance, Deadline::after(driver.limits.service)).await {
-                Ok(Some(why)) => Err(Delay::Expected(why)),
+                Ok(Some(why)) => Err(Delay::Expected(ErrorChain::msg(why))),
                 ended => Ok(ended.map(drop)),
             }
         };

@@ -20,11 +20,14 @@ impl Condition for NoOpenSnapshot {
         let etcd = driver.etcd()?;
         let ask = async |member: &MemberRef| {
             let name = &member.name;
-            let unknown = |why: String| Delay::Surprise(format!("the metrics of {name} do not tell: {why}"));
+            let unknown =
+                |why: String| Delay::Surprise(format_err!("the metrics of {name} do not tell: {why}"));
             match etcd.fetch_activity(&member.endpoint, Deadline::after(QUERY_TIMEOUT)).await {
                 Err(trouble) => Err(unknown(trouble.to_string())),
                 Ok(activity) => match activity.has_open_snapshot {
-                    Some(true) => Err(Delay::Expected(format!("{name} is sending or receiving a snapshot"))),
+                    Some(true) => {
+                        Err(Delay::Expected(format_err!("{name} is sending or receiving a snapshot")))
+                    }
                     Some(false) => Ok(()),
                     None => Err(unknown("they do not count calls".into())),
                 },

@@ -75,7 +75,7 @@ impl Defragment {
             let mut statuses =
                 facts.native.etcd().into_iter().flat_map(|etcd| etcd.responding_members(&facts.common));
             let size = statuses.find(|(_, status)| status.member_id == *id).map(|(_, status)| status.db_size);
-            size.ok_or_else(|| Delay::Surprise(format!("{} reports no size", self.member.name)))
+            size.ok_or_else(|| Delay::Surprise(format_err!("{} reports no size", self.member.name)))
         };
         driver.wait_until(look).await
     }
