@@ -65,8 +65,8 @@ fn write_start(start: &ZookeeperReplay, files: &ZookeeperFiles, page: &mut Page)
         (true, Some(_)) => "yes",
         (true, None) => "yes, as far as these files show (inspect its zoo.cfg to check that too)",
     };
-    let reasons = [&[starts.to_owned()][..], &start.refusals, &start.version_refusals];
-    page.fact("starts", &reasons.concat().join("; "));
+    let refusals = start.refusals.iter().chain(&start.version_refusals).map(ToString::to_string);
+    page.fact("starts", &Vec::from_iter([starts.to_owned()].into_iter().chain(refusals)).join("; "));
     let nothing =
         if start.starts_empty { "no snapshot: it starts with an empty tree" } else { "no snapshot" };
     page.fact("loads", start.snapshot.as_deref().unwrap_or(nothing));
@@ -241,7 +241,7 @@ fn write_subtrees(tree: &ZookeeperTree, page: &mut Page) {
 mod tests {
     use super::super::Style;
     use super::*;
-    use crate::facts::{ZookeeperFileState, ZookeeperSnapshotFile};
+    use crate::facts::{StartRefusal, ZookeeperFileState, ZookeeperSnapshotFile};
 
     fn render_text(files: &ZookeeperFiles) -> String {
         let style = Style { color: false, width: Some(80), verbose: false };
@@ -265,7 +265,8 @@ mod tests {
     #[test]
     fn losses_are_unknown_when_a_start_fails() {
         let of = |refused: bool, starts_empty| {
-            let refusals = refused.then(|| "none of them can be loaded".to_owned()).into_iter().collect();
+            let refusals =
+                Vec::from_iter(refused.then(|| StartRefusal::new("snapshots", "none can be loaded")));
             let start = ZookeeperReplay { refusals, starts_empty, log_seen: true, ..Default::default() };
             render_text(&ZookeeperFiles { start: Some(start), ..Default::default() })
         };

@@ -17,7 +17,6 @@ use super::recognise::{Unrecognised, unexpected_content, unreadable_path};
 use crate::facts::{FilesVerdict, StoredDamage, ZookeeperFiles, ZookeeperFilesKind, ZookeeperStartFiles};
 use crate::format::source::{Damage, Damages};
 use crate::format::zookeeper::{FileName, Zxid};
-pub use crate::start::zookeeper::StartRefusal;
 pub use crate::start::zookeeper::settings::{
     find_invalid_value, find_old_election, find_several_addresses, find_start_refusals, is_observer,
 };

@@ -3,15 +3,22 @@
 use crate::explain::answer::{Explanation, HarmKind};
 use crate::explain::evidence::Evidence;
 use crate::explain::harm::outage;
+use crate::facts::VaultState;
 use crate::facts::history::ElectionCause;
 
 pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
-    let failed = outage::find_divergence(evidence).filter(|failed| failed.check == "split-brain")?;
+    outage::find_divergence(evidence).filter(|failed| failed.check == "split-brain")?;
     let last = evidence.list_elections().last().filter(|election| election.cause == ElectionCause::Pause)?;
     let (old, new) =
         last.previous_leader.as_ref().zip(last.leader.as_ref()).filter(|(old, new)| old != new)?;
-    let is_active = |name: &str| failed.summary.split([' ', ',']).any(|word| word == name);
-    if !is_active(old) || !is_active(new) || evidence.facts?.common.cluster_ids.len() > 1 {
+    let facts = evidence.facts?;
+    let active = facts
+        .native
+        .vault()?
+        .list_answers(&facts.common)
+        .filter(|(_, server)| server.state == VaultState::Active);
+    let active: Vec<String> = active.map(|(member, _)| member.label()).collect();
+    if !active.contains(old) || !active.contains(new) || facts.common.cluster_ids.len() > 1 {
         return None;
     }
     let explanation = Explanation::new(

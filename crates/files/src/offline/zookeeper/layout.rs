@@ -2,11 +2,11 @@
 
 use super::parse_file_name;
 use super::start_conditions::EpochFiles;
-use crate::facts::ZookeeperFilesKind;
+use crate::facts::{StartRefusal, ZookeeperFilesKind};
 use crate::format::signature::Signature;
 use crate::format::zookeeper::{FileName, Zxid};
 use crate::offline::recognise::{Unrecognised, read_signature, unexpected_content, unreadable_path};
-use crate::start::zookeeper::{NumberFile, StartRefusal};
+use crate::start::zookeeper::NumberFile;
 use crate::trust;
 use std::io::{self, Read};
 use std::os::unix::fs::MetadataExt;

@@ -4,13 +4,13 @@ use super::layout::ZookeeperLayout;
 use super::logs::{self, ReadLog};
 use super::snapshots::LoadedSnapshot;
 use super::{FileReader, file_name, format_zxid};
-use crate::facts::{ZookeeperLogFile, ZookeeperLogGap, ZookeeperReplay};
+use crate::facts::{StartRefusal, ZookeeperLogFile, ZookeeperLogGap, ZookeeperReplay};
 use crate::format::landmarks::LandmarkSampler;
 use crate::format::zookeeper::{
     LogRecord, TxnKind, TxnOperation, Zxid, can_follow, sample_transaction, trace_old_transaction,
 };
 use crate::offline::recognise::{Unrecognised, unreadable_path};
-use crate::start::zookeeper::{StartRefusal, settings as start_settings};
+use crate::start::zookeeper::settings as start_settings;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -167,12 +167,16 @@ impl StartReplay {
         self.file.clone_from(file);
         if read.refused {
             self.has_refused_log = true;
-            self.start.refusals.push(format!("{file} is damaged, and a server reads it when it starts"));
+            self.start
+                .refusals
+                .push(StartRefusal::new(file, "it is damaged, and a server reads it when it starts"));
         } else if read.cut && read.last > Some(self.last) {
             self.add_gap(None, file);
         }
         if read.refused_before_3_9_3 {
-            self.start.version_refusals.push(format!("{file} is empty: servers before 3.9.3 do not start"));
+            self.start
+                .version_refusals
+                .push(StartRefusal::new(file, "it is empty, so servers before 3.9.3 do not start"));
         }
     }
 
@@ -241,7 +245,7 @@ impl StartReplay {
     }
 
     fn refuse(&mut self, at: &str, what: &str, reading: &mut FileReader) {
-        self.start.refusals.push(format!("{at}: {what}"));
+        self.start.refusals.push(StartRefusal::new(at, what));
         reading.add_damage(at.to_owned(), format!("{what}: a server does not start"));
     }
 

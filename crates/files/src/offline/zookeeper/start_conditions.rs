@@ -1,8 +1,8 @@
 //! Why a server does not start with its files, as its own code decides: QuorumPeerConfig.setupMyId, FileTxnSnapLog.checkLogDir
 //! and checkSnapDir, QuorumPeer.loadDataBase.
 
-use crate::facts::ZookeeperEpochFiles;
-use crate::start::zookeeper::{NumberFile, StartRefusal};
+use crate::facts::{StartRefusal, ZookeeperEpochFiles};
+use crate::start::zookeeper::NumberFile;
 
 /// The epochs of a member of an ensemble. A standalone server does not read them.
 #[derive(Debug, Default, PartialEq, Eq)]

@@ -11,6 +11,7 @@ mod salvage;
 mod trail;
 mod vault;
 mod zookeeper;
+mod zookeeper_refusal;
 
 pub use applications::*;
 pub use consul::*;
@@ -23,6 +24,7 @@ pub use salvage::*;
 pub use trail::*;
 pub use vault::*;
 pub use zookeeper::*;
+pub use zookeeper_refusal::StartRefusal;
 
 use super::{
     BackendKind, CommonFacts, ConsulFacts, EtcdFacts, Facts, NativeFacts, Observed, VaultFacts,

@@ -1,6 +1,7 @@
 //! Content of ZooKeeper's files, as plain data. Zxids are hex with `0x` before them, as ZooKeeper prints them: the
 //! epoch in the upper 32 bits, the counter in the lower.
 
+use super::zookeeper_refusal::{SETTINGS_FILES, StartRefusal};
 use crate::facts::{FilesVerdict, Landmarks, StoredDamage};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -41,14 +42,6 @@ pub struct ZookeeperFiles {
     pub landmarks: Landmarks,
 }
 
-/// Files that a person writes: what is wrong there is no damage to the data.
-const SETTINGS_FILES: [&str; 3] = ["zoo.cfg", "dynamicConfigFile", "myid"];
-
-/// Whether a reason why a server does not start, or a damage, is about its settings.
-pub fn is_about_settings(reason: &str) -> bool {
-    SETTINGS_FILES.iter().any(|file| reason.split(':').next() == Some(file))
-}
-
 impl ZookeeperFiles {
     pub fn find_last_zxid(&self) -> Option<&str> {
         if let Some(start) = &self.start {
@@ -80,7 +73,7 @@ impl ZookeeperFiles {
     pub fn has_only_wrong_settings(&self) -> bool {
         self.more_damages == 0
             && !self.damages.is_empty()
-            && self.damages.iter().all(|damage| is_about_settings(&damage.at))
+            && self.damages.iter().all(|damage| SETTINGS_FILES.contains(&damage.at.as_str()))
     }
 
     /// Whether the data is undamaged, and a copy of the snapshot needs a repair that the log allows.
@@ -243,10 +236,12 @@ pub struct ZookeeperReplay {
     /// Number of further gaps that are not listed.
     pub more_missing: u64,
     /// Reasons why it does not start; empty if it starts.
-    pub refusals: Vec<String>,
+    #[schemars(with = "Vec<String>")]
+    pub refusals: Vec<StartRefusal>,
     /// Reasons why servers of some versions do not start, each with the versions.
     #[serde(default)]
-    pub version_refusals: Vec<String>,
+    #[schemars(with = "Vec<String>")]
+    pub version_refusals: Vec<StartRefusal>,
     /// Why a server may replay the log wrongly although all files are undamaged.
     #[serde(default)]
     pub risks: ZookeeperReplayRisks,

@@ -3,19 +3,7 @@
 pub mod member_lines;
 pub mod settings;
 
-/// A reason why a server does not start.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct StartRefusal {
-    /// The file or the directory.
-    pub at: String,
-    pub what: String,
-}
-
-impl StartRefusal {
-    pub fn new(at: impl Into<String>, what: impl Into<String>) -> StartRefusal {
-        StartRefusal { at: at.into(), what: what.into() }
-    }
-}
+use crate::facts::StartRefusal;
 
 /// Content of a file that must contain a number.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

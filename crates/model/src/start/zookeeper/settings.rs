@@ -1,9 +1,9 @@
 //! Settings with which a server does not start, as its own code decides: QuorumPeerConfig.parse, parseProperties,
 //! parseDynamicConfig and checkValidity, QuorumPeer.start.
 
+use super::NumberFile;
 use super::member_lines::{ClientAddress, find_line_fault, has_several_addresses};
-use super::{NumberFile, StartRefusal};
-use crate::facts::ZookeeperStartFiles;
+use crate::facts::{StartRefusal, ZookeeperStartFiles};
 use std::collections::BTreeMap;
 
 /// Settings that must be numbers.
@@ -72,16 +72,16 @@ pub fn find_several_addresses(files: &ZookeeperStartFiles) -> Option<String> {
 }
 
 /// Reasons why only some servers start: it depends on the version, or on an option of the JVM that these files do not show.
-pub fn find_version_refusals(files: &ZookeeperStartFiles) -> Vec<String> {
+pub fn find_version_refusals(files: &ZookeeperStartFiles) -> Vec<StartRefusal> {
     let election = find_old_election(files)
-        .map(|value| format!("zoo.cfg: electionAlg={value}: servers from 3.6 on do not start"));
+        .map(|value| format!("electionAlg={value}: servers from 3.6 on do not start"));
     let addresses = find_several_addresses(files).map(|server| {
         format!(
-            "zoo.cfg: {server} has several addresses: a server starts only with \
+            "{server} has several addresses: a server starts only with \
              -Dzookeeper.multiAddress.enabled=true, and before 3.6 not at all"
         )
     });
-    election.into_iter().chain(addresses).collect()
+    election.into_iter().chain(addresses).map(refuse).collect()
 }
 
 /// Whether a server starts as a member of an ensemble: otherwise it needs no `myid` and reads no epochs.
@@ -299,7 +299,7 @@ mod tests {
             left_over: None,
         };
         let found = find_start_refusals(&files);
-        found.into_iter().map(|refusal| format!("{}: {}", refusal.at, refusal.what)).collect()
+        found.into_iter().map(String::from).collect()
     }
 
     #[test]
@@ -309,11 +309,11 @@ mod tests {
             let files = ZookeeperStartFiles { file: parse_settings(&text), ..ZookeeperStartFiles::default() };
             find_version_refusals(&files)
         };
-        assert_eq!(found("a:1:2;3"), [""; 0]);
+        assert_eq!(found("a:1:2;3"), []);
         let refusals = found("a:1:2|c:1:2;3");
         assert_eq!(refusals.len(), 1, "{refusals:?}");
         for words in ["server.1 has several addresses", "only with -Dzookeeper.multiAddress.enabled=true"] {
-            assert!(refusals[0].contains(words), "{refusals:?}");
+            assert!(refusals[0].what.contains(words), "{refusals:?}");
         }
     }
 

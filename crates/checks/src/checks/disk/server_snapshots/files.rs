@@ -1,8 +1,8 @@
 //! Judges the files of a server: can it start from them, and which data would be missing?
 
 use crate::facts::{
-    ZookeeperFileState, ZookeeperFiles, ZookeeperFilesKind, ZookeeperLogGap, ZookeeperMember,
-    ZookeeperReplay, ZookeeperSnapshotFile, is_about_settings,
+    StartRefusal, ZookeeperFileState, ZookeeperFiles, ZookeeperFilesKind, ZookeeperLogGap, ZookeeperMember,
+    ZookeeperReplay, ZookeeperSnapshotFile,
 };
 use crate::finding::{Fix, Outcome, Problem, Prohibition, Severity, Tally, Value};
 use crate::policy::Policy;
@@ -99,16 +99,16 @@ fn judge_single_snapshot(files: &ZookeeperFiles, snapshot: &ZookeeperSnapshotFil
 }
 
 fn judge_data_directory(files: &ZookeeperFiles, start: &ZookeeperReplay, tally: &mut Tally) {
-    let remedy = |why: &str| if is_about_settings(why) { CORRECT_SETTINGS } else { COPY_DIRECTORY };
+    let remedy = |why: &StartRefusal| if why.is_about_settings() { CORRECT_SETTINGS } else { COPY_DIRECTORY };
     for why in &start.refusals {
         let problem = Problem::new(Severity::Critical, "a server does not start with these files: {why}")
             .with_remedy(remedy(why));
-        tally.add_problem(problem.with_value("why", why.as_str()));
+        tally.add_problem(problem.with_value("why", why.to_string()));
     }
     for why in &start.version_refusals {
         let message = "servers of some versions do not start with these files: {why}";
         let problem = Problem::new(Severity::Critical, message).with_remedy(remedy(why));
-        tally.add_problem(problem.with_value("why", why.as_str()));
+        tally.add_problem(problem.with_value("why", why.to_string()));
     }
     if start.starts_empty {
         let message = "{why}: a server would start with an empty tree, without an error";
@@ -189,7 +189,7 @@ fn is_reported(start: &ZookeeperReplay, file: &str) -> bool {
     start.snapshot.is_none()
         || start.passed_over.iter().any(|other| other == file)
         || start.missing.iter().any(|missing| missing.file == file)
-        || start.refusals.iter().chain(&start.version_refusals).any(|why| why.starts_with(file))
+        || start.refusals.iter().chain(&start.version_refusals).any(|why| why.at == file)
 }
 
 /// Faults in the content of a complete snapshot.
@@ -277,7 +277,10 @@ mod tests {
     fn problems_of_a_start_from_a_directory() {
         assert_eq!(severities_after(|_, _| {}), []);
         let critical = [Severity::Critical];
-        assert_eq!(severities_after(|_, start| start.refusals.push("acceptedEpoch: older".into())), critical);
+        assert_eq!(
+            severities_after(|_, start| start.refusals.push(StartRefusal::new("acceptedEpoch", "older"))),
+            critical
+        );
         let missing = ZookeeperLogGap {
             after: "0x5".into(),
             next: Some("0x9".into()),
@@ -285,7 +288,10 @@ mod tests {
             within_log: true,
         };
         assert_eq!(severities_after(|_, start| start.starts_empty = true), critical);
-        assert_eq!(severities_after(|_, start| start.version_refusals.push("log.9: empty".into())), critical);
+        assert_eq!(
+            severities_after(|_, start| start.version_refusals.push(StartRefusal::new("log.9", "empty"))),
+            critical
+        );
         assert_eq!(severities_after(|_, start| start.missing.push(missing.clone())), critical);
         assert_eq!(severities_after(|_, start| start.log_seen = false), critical);
         let warning = [Severity::Warning];

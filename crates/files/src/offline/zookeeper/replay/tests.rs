@@ -91,7 +91,7 @@ fn why_a_server_does_not_start() {
             ("currentEpoch", current),
         ])
     };
-    assert_eq!(start_of(&epochs(b"5", b"5\n")).refusals, [""; 0]);
+    assert_eq!(start_of(&epochs(b"5", b"5\n")).refusals, []);
     assert_eq!(start_of(&epochs(b"4", b"5")).refusals.len(), 1);
     let cut = &SNAPSHOT[..9000];
     for (files, why) in [
@@ -99,7 +99,7 @@ fn why_a_server_does_not_start() {
         (read_test_files(&[("currentEpoch", b"0"), ("log.1", LOG)]), "no valid snapshot"),
     ] {
         let refusals = &start_of(&files).refusals;
-        assert!(refusals.len() == 1 && refusals[0].contains(why), "{refusals:?}");
+        assert!(refusals.len() == 1 && refusals[0].what.contains(why), "{refusals:?}");
         assert_eq!(files.verdict, FilesVerdict::Damaged);
     }
     // What is cut is no snapshot to a server, and where there is no log, nothing is missing to it.
@@ -132,12 +132,12 @@ fn a_server_also_reads_the_log_before_the_first_needed_one() {
     flipped[100] ^= 1;
     for (files, file) in [(files(&flipped, &second), "log.1"), (files(b"", &second), "log.1")] {
         let refusals = &start_of(&files).refusals;
-        assert!(refusals.len() == 1 && refusals[0].starts_with(file), "{refusals:?}");
+        assert!(refusals.len() == 1 && refusals[0].at == file, "{refusals:?}");
     }
     let empty = files(&first, b"");
     let start = start_of(&empty);
     assert_eq!((start.refusals.len(), start.version_refusals.len()), (0, 1), "{start:?}");
-    assert!(start.version_refusals[0].contains("before 3.9.3"), "{start:?}");
+    assert!(start.version_refusals[0].what.contains("before 3.9.3"), "{start:?}");
     // A record that a crash left incomplete is the end of its file.
     let torn = files(&first[..first.len() - 3], &second);
     assert!(start_of(&torn).refusals.is_empty(), "{torn:?}");
@@ -168,7 +168,7 @@ fn a_data_log_dir_has_all_logs_and_no_snapshot() {
         (vec![("data/version-2/log.1", LOG), ("logs/version-2/snapshot.8e", SNAPSHOT)], "dataDir: "),
     ] {
         let read = read_test_dirs(&files, true);
-        assert!(start_of(&read).refusals.iter().any(|why| why.starts_with(at)), "{at} {read:?}");
+        assert!(start_of(&read).refusals.iter().any(|why| why.to_string().starts_with(at)), "{at} {read:?}");
     }
     let none = read_test_dirs(&[snapshot], true);
     assert!(
@@ -193,7 +193,7 @@ fn small_files_with_anything_but_a_number_stop_a_server() {
 fn complete_logs_without_a_snapshot_can_be_restored() {
     let refusal = |log: &[u8]| {
         let files = read_test_files(&[("currentEpoch", b"0"), ("log.1", log)]);
-        start_of(&files).refusals.join("; ")
+        Vec::from_iter(start_of(&files).refusals.iter().map(ToString::to_string)).join("; ")
     };
     assert!(refusal(LOG).contains("trust.empty=true"), "{}", refusal(LOG));
     let without_transactions = refusal(&LOG[..16]);
@@ -224,7 +224,7 @@ fn the_first_node_shows_whether_logs_are_complete() {
     let is_complete = |name: &str, nodes: &[(u64, &str, i32)]| {
         let files =
             read_test_files(&[("currentEpoch", b"1"), ("acceptedEpoch", b"9"), (name, &build_log(nodes))]);
-        let refusals = start_of(&files).refusals.join("; ");
+        let refusals = Vec::from_iter(start_of(&files).refusals.iter().map(ToString::to_string)).join("; ");
         assert!(refusals.contains("there are logs"), "{refusals}");
         refusals.contains("trust.empty=true")
     };
@@ -245,7 +245,7 @@ fn one_directory_under_two_names_is_read_once() {
     let files = read_zookeeper_files(&data, Some(&logs)).expect("ZooKeeper's");
     let start = start_of(&files);
     assert_eq!((start.transactions, start.missing.len(), start.refusals.len()), (1, 0, 1), "{files:?}");
-    assert!(start.refusals[0].contains("move no file"), "{files:?}");
+    assert!(start.refusals[0].what.contains("move no file"), "{files:?}");
 }
 
 #[test]
