@@ -81,9 +81,9 @@ fn make_scripts(made: &PlannedRecovery) -> Result<Vec<Script>, Failure> {
             Failure::refused(format!("this plan cannot be written as scripts: {why}"))
             .hint(advice!("carry it out with {run}{on}: quorate is one file without \
                  dependencies", on, run = suggest_command("recover run", &made.target, &[])))
-            .hint(format!(
-                "if quorate may not be copied there, recover by hand: quorate runbook show {}-stuck-quorum",
-                made.plan.backend
+            .hint(advice!(
+                "if quorate may not be copied there, recover by hand: `quorate runbook show {system}-stuck-quorum`",
+                system = made.plan.backend.to_string()
             ))
         },
     )
