@@ -158,8 +158,10 @@ mod tests {
             sample.zookeeper_member_mut("n1").here = Observed::Known(here);
             sample
         };
-        let start =
-            crate::facts::ZookeeperReplay { refusals: vec!["log.1 is damaged".into()], ..Default::default() };
+        let start = crate::facts::ZookeeperReplay {
+            refusals: vec![crate::facts::StartRefusal::new("log.1", "it is damaged")],
+            ..Default::default()
+        };
         let files = crate::facts::ZookeeperFiles { start: Some(start), ..Default::default() };
         assert_problems(&CHECK, &with(Observed::Known(Box::new(files))), &[Severity::Critical]);
         assert_problems(&CHECK, &with(Observed::Known(Box::default())), &[]);

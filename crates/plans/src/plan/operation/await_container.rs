@@ -21,7 +21,7 @@ impl Operation for AwaitContainer {
     async fn apply(&self, driver: &LiveDriver, _: &Consent) -> Result<(), ErrorChain> {
         let mut catch_up = CatchUp::default();
         let look = async || {
-            let now = self.container.read_instance(driver).await.map_err(|why| Delay::Expected(why))?;
+            let now = self.container.read_instance(driver).await.map_err(Delay::Expected)?;
             let state = format!("{} is {}", self.container.name, now.state);
             match self.container.is_replaced_by(&now) {
                 // Until then, an entry script may run a server of its own, which it stops again.

@@ -36,10 +36,7 @@ impl Operation for AwaitMember {
 
 impl StartService {
     pub(super) async fn check_runs(&self, driver: &LiveDriver) -> Result<(), Delay> {
-        match read_status(driver, &self.host, &self.service, true)
-            .await
-            .map_err(|why| Delay::Surprise(why.into()))?
-        {
+        match read_status(driver, &self.host, &self.service, true).await.map_err(Delay::Surprise)? {
             RunStatus::Running => Ok(()),
             other => {
                 let service = self.service.manager.kind().describe();
