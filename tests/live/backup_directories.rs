@@ -29,7 +29,7 @@ fn list(home: &Home, dir: &str) -> Vec<String> {
 fn a_backup_counts_under_any_name() {
     let etcd = "cp $DATA/etcd/saved.db f";
     let consul = "cp $DATA/consul/saved.snap f";
-    let zookeeper = "mkdir -p f/version-2; cp $DATA/zookeeper/*.[0-9]* f/version-2";
+    let zookeeper = "mkdir -p f/version-2; cp $DATA/zookeeper/log.1 $DATA/zookeeper/snapshot.8e f/version-2";
     for (backend, plain, name, pack) in [
         ("etcd", etcd, "etcd-snapshot-node1-1700000000", "mv f $to"),
         ("etcd", etcd, "etcd-snapshot-node1-1700000000.zip", "zip -q $to f"),

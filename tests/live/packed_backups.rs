@@ -100,7 +100,8 @@ fn files_of_zookeeper_in_every_wrapping() {
     let home = Home::new();
     shell(
         &home,
-        "mkdir -p data/version-2; cp $DATA/zookeeper/*.[0-9]* data/version-2; truncate -s 1M data/version-2/log.1; \
+        "mkdir -p data/version-2; cp $DATA/zookeeper/log.1 $DATA/zookeeper/snapshot.8e data/version-2; \
+         truncate -s 1M data/version-2/log.1; \
          tar -cSf sparse.tar data; tar -czf a.tgz -C data .; tar --zstd -cf a.tar.zst -C data/version-2 .; \
          zip -qr a.zip data; mkdir -p two/datalog/version-2; cp -r data two; \
          mv two/data/version-2/log.1 two/datalog/version-2; tar -czf two.tgz two; \
