@@ -90,9 +90,17 @@ cases!(a_plan_that_waited_does_not_run_over_a_finished_recovery { etcd("etcd"), 
 
 /// n2 has writes that n1 lacks, and does not start. n3 is lost.
 fn leave_newer_disk(backend: &'static str) -> World {
+    lose_quorum_but_keep_disk(write_without_n1(backend))
+}
+
+fn write_without_n1(backend: &'static str) -> World {
     let mut world = World::healthy(backend);
     world.cluster.lab("kill", &["n1"]);
     world.write_through(1);
+    world
+}
+
+fn lose_quorum_but_keep_disk(mut world: World) -> World {
     world.lose(&[1, 2]);
     let dir = data_dir(&world.cluster, 1);
     std::fs::rename(dir.with_extension("lost"), &dir).expect("renamed");
@@ -127,9 +135,15 @@ cases!(the_newer_disk_of_a_stopped_consul_server_is_used { bolt_db("consul"), wa
 
 #[test]
 fn a_newer_disk_that_is_damaged_is_a_hazard_and_can_be_rescued() {
-    let mut world = leave_newer_disk("etcd");
-    world.options.pop();
+    let world = write_without_n1("etcd");
     let dir = data_dir(&world.cluster, 1);
+    // etcd writes its database up to 100 ms after its answer. Until then, no file shows that the last write had a majority.
+    wait("the database of n2 has the last key", || {
+        let database = std::fs::read(dir.join("member/snap/db")).expect("readable");
+        database.array_windows().any(|field| field == b"\x0a\x02w9")
+    });
+    let mut world = lose_quorum_but_keep_disk(world);
+    world.options.pop();
     let mut database = std::fs::read(dir.join("member/snap/db")).expect("readable");
     database[..2 * 4096].fill(0);
     std::fs::write(dir.join("member/snap/db"), database).expect("written");

@@ -119,6 +119,10 @@ impl Site {
         if self.system == "etcd" {
             return self.turn_on_tls_of_etcd();
         }
+        // The autopilot of a new Consul cluster calls a server unhealthy for some seconds, which forbids a restart.
+        crate::common::wait("each member may restart", || {
+            MEMBERS.iter().all(|member| self.cluster.check(&["--before-restart", member]).code == 0)
+        });
         let to = |member: &str| self.settings_file(member).display().to_string();
         let [accept, with, require] = [1, 2, 3].map(|round| {
             self.stage(&format!("round{round}"), to, |member| self.write_settings(member, round))
