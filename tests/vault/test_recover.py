@@ -346,6 +346,15 @@ class Histories(VaultTest):
             if self.is_writing and server.ask(f"secret/{key}", {"value": key}, self.root, timeout=2):
                 self.written.append(key)
 
+    def return_old_server(self, server):
+        """The recovery has renewed the certificates of Raft, so the others refuse its requests for votes."""
+        log = server.dir / "log"
+        earlier = log.stat().st_size
+        server.start()
+        if self.keys:
+            server.make_client().unseal(self.keys)
+        until("it is refused", lambda: b"tls: unrecognized name" in log.read_bytes()[earlier:])
+
     def play(self, number):
         seed = int(os.environ.get("QUORATE_SEED", "1")) * 100 + number
         dice = random.Random(seed)
@@ -365,9 +374,10 @@ class Histories(VaultTest):
         self.repeat(self.write_anywhere)
         words = RECOVER
         for step in sorted(dice.sample(range(2, 21), 2)):
-            run = self.spawn(*words)
+            run = self.spawn(*words, "--verbose")
             while (line := run.stderr.readline()) and not (line[:2].isdigit() and int(line[:2]) >= step):
                 print(line, end="")
+            self.assertTrue(line, f"the run has ended without a line for step {step}")
             run.kill()
             self.assertIn(run.wait(), (0, -signal.SIGKILL))
             self.is_writing |= dice.random() < 0.6
@@ -383,12 +393,16 @@ class Histories(VaultTest):
         lost[0].kill()
         shutil.rmtree(lost[0].data)
         (lost[0].dir / "lost").rename(lost[0].data)
-        dice.choice([survivor, lost[1]]).kill()
-        lost[0].start()
+        everyone, self.servers = self.servers, [survivor, lost[1]]
+        stopped = dice.choice(self.servers)
+        stopped.kill()
+        self.return_old_server(lost[0])
+        self.assertNotIn(200, [server.health() for server in everyone])
+        stopped.start()
         self.write()
-        for server in self.servers:
-            if not server.runs():
-                server.start()
+        lost[0].kill()
+        self.servers = everyone
+        self.quorate("member", "replace", lost[0].name, "--yes")
         self.assert_whole()
         self.assertNotIn("late/", self.administer("secret/?list=true")["data"]["keys"])
         self.write()
