@@ -3,7 +3,7 @@
 use super::run;
 use crate::cluster::{Cluster, server_dir};
 use crate::common::{CommandResult, wait};
-use crate::kdc::Kdc;
+use crate::kdc::{Kdc, start_unavailable_kdc};
 use crate::versions;
 use std::process::Command;
 use std::time::Duration;
@@ -137,6 +137,42 @@ fn each_source_logs_in_and_each_failure_is_named(version: &str) {
 }
 
 cases!(each_source_logs_in_and_each_failure_is_named { usual(versions::zookeeper()) } matrix { release_3_8("3.8.3") });
+
+/// The user's realm and that of the servers trust each other only through a third one, which `capaths` names.
+#[test]
+fn a_login_follows_trust_between_realms_and_passes_over_an_unavailable_kdc() {
+    let mut site = Site::start(versions::zookeeper(), 1);
+    let [users, between] = ["USERS.TEST", "BETWEEN.TEST"].map(Kdc::start_realm);
+    for (trusted, trusting, principal) in [
+        (&users, &between, "krbtgt/BETWEEN.TEST@USERS.TEST"),
+        (&between, &site.kdc, "krbtgt/QUORATE.TEST@BETWEEN.TEST"),
+    ] {
+        [trusted, trusting]
+            .iter()
+            .for_each(|kdc| kdc.run(&format!("kadmin.local addprinc -pw trust {principal}")));
+    }
+    users.add("ops", "+requires_preauth");
+    let paths = "[capaths]\n USERS.TEST = {\n QUORATE.TEST = BETWEEN.TEST\n }\n";
+    let own = std::fs::read_to_string(site.kdc.path("krb5.conf")).expect("readable");
+    site.kdc.home.file("krb5.conf", &format!("{own}{paths}"));
+    site.kdc.restart(0);
+    let write_settings = |kdcs: &[std::net::SocketAddr]| {
+        let kdcs: String = kdcs.iter().map(|address| format!(" kdc = {address}\n")).collect();
+        let realms =
+            format!(" USERS.TEST = {{\n{kdcs} }}\n BETWEEN.TEST = {{\n kdc = {}\n }}\n", between.address);
+        site.kdc.home.file("krb5.conf", &format!("{own}{realms}{paths}"));
+    };
+    let keytab = users.path("ops.keytab");
+    let login = format!("--keytab={keytab} --server-principal=zookeeper/localhost@QUORATE.TEST");
+    let unavailable = start_unavailable_kdc("USERS.TEST");
+    for kdcs in [&[users.address][..], &[users.address, unavailable], &[unavailable, users.address]] {
+        write_settings(kdcs);
+        site.kdc.run(&format!("kinit -kt {keytab} ops@USERS.TEST; kvno zookeeper/localhost@QUORATE.TEST"));
+        site.lock(&login).exits(0);
+    }
+    write_settings(&[unavailable]);
+    site.lock(&login).shows(&["USERS.TEST", "its service is unavailable"]);
+}
 
 #[test]
 fn a_lock_outlasts_its_first_ticket_and_a_restart_of_the_server() {

@@ -84,6 +84,10 @@ impl KerberosError {
             ClientError::Unreachable { realm, last } => {
                 KerberosError::DeadKdc { realm, why: last.to_string() }
             }
+            ClientError::Kdc { code: super::kdcs::SERVICE_UNAVAILABLE, .. } => KerberosError::DeadKdc {
+                realm: server.realm.clone(),
+                why: "the KDC reports that its service is unavailable".to_owned(),
+            },
             ClientError::Config(error) => error.into(),
             other => KerberosError::Other(other.to_string()),
         }

@@ -9,6 +9,8 @@ use std::time::Duration;
 const KDC_TIMEOUT: Duration = Duration::from_secs(3);
 /// After so long, the next KDC is asked too.
 const PATIENCE: Duration = Duration::from_millis(250);
+/// KDC_ERR_SVC_UNAVAILABLE: the KDC cannot reach its directory. `kinit` then asks the next one.
+pub(super) const SERVICE_UNAVAILABLE: i32 = 29;
 
 /// The one that has answered last is the first.
 pub(super) struct Kdcs(Vec<KdcClient>);
@@ -16,30 +18,19 @@ pub(super) struct Kdcs(Vec<KdcClient>);
 impl Kdcs {
     pub(super) async fn find(settings: &Krb5Conf, realm: &str) -> Result<Kdcs, KerberosError> {
         let all = AsyncKdcClient::from_config(settings, realm).await?.into_client();
-        let defaults = settings.client_defaults(realm)?;
-        let each = match all.kdcs() {
-            // Only this client knows the paths to other realms.
-            [] | [_] => vec![all],
-            addresses => addresses
-                .iter()
-                .map(|address| KdcClient::new(realm, [address]).with_defaults(&defaults))
-                .collect(),
-        };
+        let each: Vec<KdcClient> = all
+            .kdcs()
+            .iter()
+            .map(|address| keep_only(&all, address))
+            .collect::<Result<_, _>>()
+            .map_err(|error| KerberosError::Other(error.to_string()))?;
         // With TCP, a closed port is known at once, and no answer is too long.
         Ok(Kdcs(
             each.into_iter().map(|kdc| kdc.with_udp_preference_limit(1).with_timeout(KDC_TIMEOUT)).collect(),
         ))
     }
 
-    /// Adds the KDCs that are needed for a server in another realm.
-    pub(super) fn add_realm(&mut self, settings: &Krb5Conf, realm: &str) {
-        let Ok(addresses) = settings.kdcs(realm) else { return };
-        for kdc in self.0.iter_mut().filter(|kdc| kdc.realm() != realm) {
-            *kdc = kdc.clone().with_realm_kdcs(realm, &addresses);
-        }
-    }
-
-    /// The first answer counts, also a refusal.
+    /// The first answer counts, also a refusal, unless that KDC only says that it cannot work now.
     pub(super) async fn ask<T, F: Future<Output = Result<T, ClientError>>>(
         &mut self,
         request: impl Fn(AsyncKdcClient) -> F,
@@ -54,7 +45,7 @@ impl Kdcs {
             let has_more = next < self.0.len();
             tokio::select! {
                 Some((at, answer)) = running.next() => {
-                    if !matches!(answer, Err(ClientError::Unreachable { .. })) || !has_more && running.is_empty() {
+                    if !answer.as_ref().is_err_and(is_out_of_service) || !has_more && running.is_empty() {
                         self.0[..=at].rotate_right(1);
                         return answer;
                     }
@@ -63,4 +54,15 @@ impl Kdcs {
             }
         }
     }
+}
+
+fn is_out_of_service(error: &ClientError) -> bool {
+    matches!(error, ClientError::Unreachable { .. } | ClientError::Kdc { code: SERVICE_UNAVAILABLE, .. })
+}
+
+/// A client of one KDC that keeps `krb5.conf`, which has the paths to other realms and their KDCs. The library replaces the
+/// KDCs only when a client changes its realm, so it goes through a realm without a name. Nothing is sent.
+fn keep_only(all: &KdcClient, address: &str) -> Result<KdcClient, ClientError> {
+    let client = all.clone().with_realm_kdcs("", [address]).with_realm_kdcs(all.realm(), [address]);
+    client.for_realm("")?.for_realm(all.realm())
 }

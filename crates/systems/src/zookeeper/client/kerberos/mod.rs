@@ -4,6 +4,8 @@ mod error;
 mod kdcs;
 mod sources;
 mod tickets;
+#[cfg(test)]
+mod vectors;
 mod exchange;
 
 pub(super) use exchange::{ExchangeEnd, log_in};

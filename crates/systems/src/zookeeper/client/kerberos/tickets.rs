@@ -173,7 +173,6 @@ async fn request_for_server(
     let mut request = async |host: String| {
         let realm = settings.host_realm(&host).unwrap_or(&granting.client.realm);
         let server = parse_principal(&pattern.replace("_HOST", &host), realm);
-        kdcs.add_realm(settings, &server.realm);
         let server = &server;
         let ticket = kdcs.ask(|kdc| async move { kdc.service_ticket(granting, server).await }).await;
         ticket.map_err(|error| KerberosError::from_library(error, &granting.client, server))
