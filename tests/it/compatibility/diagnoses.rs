@@ -50,7 +50,14 @@ fn select_measurements(evidence: &Value) -> Value {
 
 /// A check that passed may fail later, as when a version reaches its end of support.
 fn is_kept(released: &Value, today: &Value) -> bool {
-    let measured = select_measurements(&released["evidence"]);
+    let mut measured = select_measurements(&released["evidence"]);
+    // Each release knows more bugs of the same servers. Those of an earlier one stay in the list.
+    if released["check"] == "version-known-bug" && today["check"] == released["check"] {
+        let known: Vec<&Value> = items(&today["evidence"]["bugs"]).collect();
+        if items(&released["evidence"]["bugs"]).all(|bug| known.contains(&bug)) {
+            (measured["bugs"], measured["count"]) = (json!(known), json!(known.len()));
+        }
+    }
     let is_same = ["member", "status"].iter().all(|key| released[key] == today[key])
         && find_changed_values(&measured, &today["evidence"], "", &[]).is_empty();
     released["check"] == today["check"] && (released["status"] != "fail" || is_same)

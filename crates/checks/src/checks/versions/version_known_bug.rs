@@ -224,8 +224,8 @@ mod tests {
             "CVE-2025-11374 and CVE-2025-11375",
             "CVE-2026-2808",
         ];
-        // In the order of their fixes: five in 2.0.3, and two each in 2.0.4, 2.1.0 and 2.1.1.
-        const NEWER: [&str; 11] = [
+        // In the order of their fixes: five in 2.0.3, two each in 2.0.4 and 2.1.0, and three in 2.1.1.
+        const NEWER: [&str; 12] = [
             "CVE-2026-15972",
             "CVE-2026-19113",
             "CVE-2026-19012",
@@ -237,8 +237,9 @@ mod tests {
             "CVE-2026-105765",
             "CVE-2026-135251",
             "CVE-2026-135265",
+            "#24139",
         ];
-        let unfixed = [&OLDER[..], &[0, 1, 5, 7, 9, 10].map(|at| NEWER[at])].concat();
+        let unfixed = [&OLDER[..], &[0, 1, 5, 7, 9, 10, 11].map(|at| NEWER[at])].concat();
         assert_eq!(consul_bugs("1.14.11", false), unfixed);
         assert_eq!(consul_bugs("1.13.9", false), [&["CVE-2023-1297"], &unfixed[..]].concat());
         assert!(consul_bugs("1.13.0", false).contains(&"#14107"));
@@ -254,7 +255,7 @@ mod tests {
             ("2.0.3", false, 9),
             ("2.0.4", false, 11),
             ("2.1.0", false, 13),
-            ("2.1.1", false, 15),
+            ("2.1.1", false, 16),
             ("1.21.10", true, 3),
             ("1.21.11", true, 4),
             ("1.21.17", true, 9),
@@ -262,7 +263,9 @@ mod tests {
             ("1.21.20", true, 15),
             ("1.22.12", true, 11),
         ] {
-            assert_eq!(consul_bugs(version, enterprise), all[fixed..], "{version}");
+            // The last one was not looked up for Enterprise.
+            let known = &all[..all.len() - usize::from(enterprise)];
+            assert_eq!(consul_bugs(version, enterprise), known[fixed..], "{version}");
         }
     }
 
@@ -302,6 +305,6 @@ mod tests {
     fn the_evidence_lists_the_bugs() {
         let sample = with_consul("2.1.0", false);
         let bugs = find_evidence(&CHECK, &sample, "bugs");
-        assert!(matches!(&bugs, Some(crate::value::Value::List(list)) if list.len() == 2), "{bugs:?}");
+        assert!(matches!(&bugs, Some(crate::value::Value::List(list)) if list.len() == 3), "{bugs:?}");
     }
 }
