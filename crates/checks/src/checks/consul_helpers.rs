@@ -1,7 +1,7 @@
 //! Shared code of the Consul checks.
 
 use crate::facts::{
-    CommonFacts, ConsulFacts, ConsulMember, ConsulMetrics, ListenerKind, Member, Reason, ReasonKind,
+    CommonFacts, ConsulFacts, ConsulMember, ConsulMetrics, ListenerKind, Member, Observed, Reason, ReasonKind,
 };
 use crate::finding::{Fix, Severity, Tally};
 use crate::quorum;
@@ -11,7 +11,21 @@ pub(super) fn counter(metrics: &ConsulMetrics, name: &str) -> u64 {
     metrics.counters.get(name).copied().unwrap_or_default() as u64
 }
 
-/// Judges the metrics that only the leader has. `what` names them in the sentence if they cannot be read.
+/// The metrics of a server of Consul or Vault, if they include those of Raft. If not, records a gap.
+pub(super) fn need_raft_metrics<'a>(
+    metrics: &'a Observed<ConsulMetrics>,
+    tally: &mut Tally,
+) -> Option<&'a ConsulMetrics> {
+    let metrics = tally.need("its metrics", metrics, Severity::Warning)?;
+    if !metrics.has_raft() {
+        let why = "it publishes none of Raft. `telemetry.prefix_filter` can hide them, and the official programs of Consul 2.0.2 \
+                   to 2.0.4 lack them";
+        tally.add_gap(Reason::about("its metrics", Reason::from(why)), Severity::Warning);
+    }
+    metrics.has_raft().then_some(metrics)
+}
+
+/// Judges the metrics of Raft that only the leader has. `what` names them in the sentence if they cannot be read.
 pub(super) fn judge_leader_metrics<'a>(
     consul: &'a ConsulFacts,
     facts: &'a CommonFacts,
@@ -20,7 +34,7 @@ pub(super) fn judge_leader_metrics<'a>(
 ) -> Tally {
     let mut tally = Tally::new();
     let leaders = tally.judge_each(consul.leader(facts), |(_, native), tally| {
-        if let Some(metrics) = tally.need("its metrics", &native.metrics, Severity::Warning) {
+        if let Some(metrics) = need_raft_metrics(&native.metrics, tally) {
             judge(native, metrics, tally);
         }
     });

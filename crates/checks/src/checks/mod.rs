@@ -26,6 +26,8 @@ mod diverged;
 mod prohibitions;
 mod longer_windows;
 mod membership;
+#[cfg(test)]
+mod missing_metrics_tests;
 mod moved_voters;
 mod out_of_sight;
 mod pods;

@@ -414,6 +414,13 @@ impl RaftStats {
 }
 
 impl ConsulMetrics {
+    /// Whether the server publishes the metrics of its Raft library. Even an idle one has some in every interval, so only then
+    /// does a missing timer or counter mean that nothing has happened.
+    pub fn has_raft(&self) -> bool {
+        let mut names = self.samples.keys().chain(self.gauges.keys()).chain(self.counters.keys());
+        !self.heartbeats.is_empty() || names.any(|name| name.starts_with("raft."))
+    }
+
     /// The latency of appending log entries to disk: from the leader, else from the follower, else from the store
     /// (BoltDB only).
     pub fn log_sync_sample(&self) -> Option<(&'static str, MetricSample)> {

@@ -1,4 +1,4 @@
-use crate::checks::consul_helpers::judge_leader_metrics;
+use crate::checks::consul_helpers::{judge_leader_metrics, need_raft_metrics};
 use crate::checks::vault_helpers::judge_active_metrics;
 use crate::checks::zookeeper_helpers::each_serving_server;
 use crate::facts::{CommonFacts, ConsulFacts, ConsulMetrics, VaultFacts, ZookeeperFacts};
@@ -108,7 +108,11 @@ fn judge_commit_time(metrics: &ConsulMetrics, policy: &Policy, tally: &mut Tally
 }
 
 fn judge_vault(vault: &VaultFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
-    judge_active_metrics(vault, facts, |metrics, tally| judge_commit_time(metrics, policy, tally))
+    judge_active_metrics(vault, facts, |metrics, tally| {
+        if let Some(metrics) = need_raft_metrics(metrics, tally) {
+            judge_commit_time(metrics, policy, tally);
+        }
+    })
 }
 
 #[cfg(test)]

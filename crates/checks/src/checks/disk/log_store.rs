@@ -1,5 +1,5 @@
 use super::wal_fsync::SLOW_LOG_DISK;
-use crate::checks::consul_helpers::{counter, recreate_if_others_serve};
+use crate::checks::consul_helpers::{counter, need_raft_metrics, recreate_if_others_serve};
 use crate::facts::{CommonFacts, ConsulFacts, ConsulLocalFacts, ConsulMetrics};
 use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
@@ -61,7 +61,7 @@ pub(super) const CHECK: Check = Check {
 fn judge(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
     let members = consul.responding_members(facts);
     let mut tally = each_member(members, Severity::Warning, |(member, native), tally| {
-        let metrics = tally.need("its metrics", &native.metrics, Severity::Warning);
+        let metrics = need_raft_metrics(&native.metrics, tally);
         let recreate_log = recreate_if_others_serve(facts, member, RECREATE_LOG);
         if let Some(local) = native.here.known() {
             tally.add_problems(raft_file_problems(local, metrics, policy, recreate_log));

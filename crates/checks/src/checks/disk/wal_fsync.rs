@@ -222,7 +222,7 @@ mod tests {
             .insert("raft.leader.dispatchLog".into(), metric_sample(2.0, 260.0));
         assert_problems(&CHECK, &stalled, &[Severity::Warning]);
         let mut idle = consul_cluster(3);
-        idle.consul_metrics_mut("n1").samples.clear();
+        idle.consul_metrics_mut("n1").samples.retain(|name, _| name == "raft.leader.lastContact");
         assert_problems(&CHECK, &idle, &[]);
         let mut young = consul_cluster(3);
         young.consul_member_mut("n1").metrics = Observed::unknown("younger than one interval");

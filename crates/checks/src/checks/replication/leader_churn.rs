@@ -1,5 +1,5 @@
 use super::window::{self, WindowText};
-use crate::checks::consul_helpers::counter;
+use crate::checks::consul_helpers::{counter, need_raft_metrics};
 use crate::checks::zookeeper_helpers::{each_server_with_metrics, metric_growth, need_metric};
 use crate::facts::{
     CommonFacts, ConsulFacts, EtcdFacts, Reason, TermGrowth, VaultFacts, Window, ZookeeperFacts,
@@ -117,7 +117,7 @@ fn judge_zookeeper(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> O
 
 fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
     let mut tally = each_member(consul.responding_members(facts), Severity::Warning, |(_, native), tally| {
-        let Some(metrics) = tally.need("its metrics", &native.metrics, Severity::Warning) else { return };
+        let Some(metrics) = need_raft_metrics(&native.metrics, tally) else { return };
         let started = counter(metrics, "raft.state.candidate");
         let lost = counter(metrics, "raft.transition.leader_lease_timeout");
         // The first election gives a new cluster its first leader.

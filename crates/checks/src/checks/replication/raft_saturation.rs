@@ -1,3 +1,4 @@
+use crate::checks::consul_helpers::need_raft_metrics;
 use crate::facts::{CommonFacts, ConsulFacts};
 use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
@@ -30,7 +31,7 @@ pub(super) const CHECK: Check = Check {
 
 fn judge(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
     let tally = each_member(consul.responding_members(facts), Severity::Warning, |(_, native), tally| {
-        let Some(metrics) = tally.need("its metrics", &native.metrics, Severity::Warning) else { return };
+        let Some(metrics) = need_raft_metrics(&native.metrics, tally) else { return };
         for thread in ["main", "fsm"] {
             let Some(sample) = metrics.samples.get(&format!("raft.thread.{thread}.saturation")) else {
                 continue;

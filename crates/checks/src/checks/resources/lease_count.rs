@@ -29,15 +29,20 @@ pub(super) const CHECK: Check = Check {
 
 fn judge(vault: &VaultFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
     let limit = policy.value(&WARN);
-    judge_active_metrics(vault, facts, |metrics, tally| match metrics.gauges.get("expire.num_leases") {
-        Some(leases) if *leases > limit => {
-            let problem = Problem::new(Severity::Warning, "it has {leases} leases (limit {limit})");
-            tally.add_problem(problem.with_value("leases", *leases as u64).with_value("limit", limit as u64));
+    judge_active_metrics(vault, facts, |metrics, tally| {
+        let Some(metrics) = tally.need("its metrics", metrics, Severity::Warning) else { return };
+        match metrics.gauges.get("expire.num_leases") {
+            Some(leases) if *leases > limit => {
+                let problem = Problem::new(Severity::Warning, "it has {leases} leases (limit {limit})");
+                tally.add_problem(
+                    problem.with_value("leases", *leases as u64).with_value("limit", limit as u64),
+                );
+            }
+            Some(leases) => tally.add_evidence("leases", *leases as u64),
+            None => tally.add_gap(
+                Reason::about("its leases", Reason::no_whole_interval("it has not been active for")),
+                Severity::Warning,
+            ),
         }
-        Some(leases) => tally.add_evidence("leases", *leases as u64),
-        None => tally.add_gap(
-            Reason::about("its leases", Reason::no_whole_interval("it has not been active for")),
-            Severity::Warning,
-        ),
     })
 }

@@ -1,5 +1,6 @@
 //! wal-fsync for Consul and Vault, which measure appends to the log.
 
+use crate::checks::consul_helpers::need_raft_metrics;
 use crate::facts::{
     CommonFacts, ConsulFacts, ConsulMetrics, ConsulSettings, Member, Observed, VaultFacts, VaultState,
 };
@@ -45,7 +46,7 @@ fn judge_appends<'a>(
     let mut idle = 0_usize;
 
     let mut tally = each_member(members, Severity::Warning, |(_, metrics, settings), tally| {
-        let Some(metrics) = tally.need("its metrics", metrics, Severity::Warning) else { return };
+        let Some(metrics) = need_raft_metrics(metrics, tally) else { return };
         let Some((metric, sample)) = metrics.log_sync_sample() else {
             idle += 1;
             return;
