@@ -8,9 +8,8 @@ use crate::value::version_numbers;
 
 /// The first version with `raft_logstore`.
 const FIRST_WITH_WAL: [u64; 2] = [1, 15];
-/// HashiCorp's pages disagree on whether the WAL is the default of 1.20 already.
-const WAL_MAY_BE_DEFAULT: [u64; 2] = [1, 20];
-const WAL_IS_DEFAULT: [u64; 2] = [1, 21];
+/// From `setupRaft` in Consul's agent/consul/server.go. Some of HashiCorp's pages say 1.21.
+const WAL_IS_DEFAULT: [u64; 2] = [1, 20];
 
 impl ReseedChoice<'_> {
     /// `None` if nothing shows it: then the server gets BoltDB.
@@ -42,7 +41,7 @@ impl ReseedChoice<'_> {
         };
         if version[..] >= WAL_IS_DEFAULT[..] {
             Some(ConsulLogStore::Wal)
-        } else if setup.is_some() && version[..] < WAL_MAY_BE_DEFAULT[..] {
+        } else if setup.is_some() {
             Some(ConsulLogStore::BoltDb)
         } else if self.survivors.iter().any(has_wal_with_this_version) {
             Some(ConsulLogStore::Wal)
@@ -67,7 +66,7 @@ impl ReseedChoice<'_> {
         (!names.is_empty() && self.common.backend == BackendKind::Consul).then(|| {
             format!(
                 "The log store of {} will be BoltDB for good: no file, setting or version shows that it uses the WAL. If it has \
-                 Consul 1.21 or later, set `program` of that member in the config file.",
+                 Consul 1.20 or later, set `program` of that member in the config file.",
                 names.join(", ")
             )
         })
@@ -96,7 +95,7 @@ mod tests {
             (Some(None), "", "1.18.2", "wal", Some(BoltDb)),
             (None, "", "1.14.11", "wal", Some(BoltDb)),
             (None, "", "1.17.0", "wal", None),
-            (Some(None), "", "1.20.0", "raft.db", None),
+            (Some(None), "", "1.20.0", "raft.db", Some(Wal)),
             (None, "", "", "wal", None),
         ] {
             let mut situation = consul_situation(false);
