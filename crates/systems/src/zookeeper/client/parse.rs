@@ -178,6 +178,12 @@ pub(super) fn normalize_metric_name(name: &str) -> Option<String> {
         // The page ends its list of labels with a comma, mntr does not.
         let label = labels.strip_suffix('}')?.trim_end_matches(',');
         if label == "area=\"heap\"" {
+            // The Prometheus client of 3.10 puts the unit last.
+            let stem = match stem {
+                "jvm_memory_used_bytes" => "jvm_memory_bytes_used",
+                "jvm_memory_max_bytes" => "jvm_memory_bytes_max",
+                older => older,
+            };
             return Some(format!("{stem}_heap"));
         }
         // The default provider puts the key before the name.

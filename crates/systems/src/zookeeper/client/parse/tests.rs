@@ -114,3 +114,11 @@ proptest! {
         let _ = (parse_srvr(&text), parse_mntr(&text), parse_member_list(&text), parse_settings(&text), parse_metrics_page(&text), classify_word_answer(&text));
     }
 }
+
+#[test]
+fn the_heap_has_one_name_in_all_versions() {
+    for (older, of_3_10) in [("bytes_used", "used_bytes"), ("bytes_max", "max_bytes")] {
+        let [older, of_3_10] = [older, of_3_10].map(|name| format!("jvm_memory_{name}{{area=\"heap\"}}"));
+        assert_eq!(normalize_metric_name(&of_3_10), normalize_metric_name(&older));
+    }
+}
