@@ -108,7 +108,7 @@ struct SealPage {
 #[derive(Deserialize, Default)]
 #[serde(default)]
 pub(super) struct LeaderPage {
-    leader_address: String,
+    pub(super) leader_address: String,
     leader_cluster_address: String,
     pub(super) raft_committed_index: Option<u64>,
     raft_applied_index: Option<u64>,

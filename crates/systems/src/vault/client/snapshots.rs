@@ -1,6 +1,7 @@
-//! `sys/storage/raft/snapshot`: only the active server makes one, and a standby answers with a redirect.
+//! `sys/storage/raft/snapshot`: a standby of Vault answers with a redirect. One of OpenBao sends its own copy, which can be stale.
 
 use super::connect::{REDIRECT, ServerApi, require_success};
+use super::query::LeaderPage;
 use super::{Vault, parse_api_address};
 use crate::backend::Backend;
 use crate::backend::hashicorp::ArchiveStream;
@@ -13,6 +14,8 @@ use std::pin::pin;
 use std::time::Duration;
 
 pub(super) const SNAPSHOT: &str = "sys/storage/raft/snapshot";
+/// The status of `sys/health` on a standby.
+const STANDBY: u16 = 429;
 /// Each has a new connection. A load balancer that chooses by chance among five servers fails them all once in 800 times.
 const ATTEMPTS: usize = 30;
 
@@ -30,7 +33,13 @@ impl Snapshots for Vault {
         let mut active = None;
         for _ in 0..ATTEMPTS {
             let api = self.open_api(&endpoint)?;
-            api.get_open("sys/health", connect).await?;
+            let health = api.get_open("sys/health", connect).await?;
+            if health.status == STANDBY && source != SnapshotSource::Member {
+                let leader: LeaderPage = api.read_open("sys/leader", connect).await?;
+                active = parse_api_address(&leader.leader_address).map(|address| address.url());
+                endpoint = active.clone().filter(|url| self.sends_credentials_to(url)).unwrap_or(endpoint);
+                continue;
+            }
             let answer = open_while_alive(&api, idle).await?;
             match answer.status() {
                 200 => return Ok(Box::new(ArchiveStream { answer, idle })),
