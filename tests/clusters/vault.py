@@ -2,6 +2,7 @@
 
 import dataclasses
 import json
+import os
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any
@@ -40,8 +41,14 @@ def format_hcl(settings: Mapping[str, object]) -> str:
     )
 
 
+def find_program(programs: Path) -> Path:
+    """`QUORATE_VAULT` can name a program with another name, such as OpenBao's `bao`."""
+    named = programs / Path(os.environ.get("QUORATE_VAULT", "vault")).name
+    return named if named.exists() else programs / "vault"
+
+
 def build_command(programs: Path, config: Path) -> list[str]:
-    return [str(programs / "vault"), "server", f"-config={config}"]
+    return [str(find_program(programs)), "server", f"-config={config}"]
 
 
 class Client(HttpClient):

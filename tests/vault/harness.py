@@ -22,7 +22,7 @@ PATIENCE = 120
 
 
 def find_vault():
-    return find_server("vault", installs=False) / "vault"
+    return vault.find_program(find_server("vault", installs=False))
 
 
 def until(what, condition):

@@ -20,6 +20,7 @@ pub const PROGRAM: ServerProgram = ServerProgram {
     default_version: "1.14.11",
     install_commands: &[],
     download_url: "https://releases.hashicorp.com/consul/",
+    fork: None,
 };
 
 /// Consul 1.12 and later: older versions have no `tls` stanza.

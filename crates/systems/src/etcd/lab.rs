@@ -17,6 +17,7 @@ pub const PROGRAM: ServerProgram = ServerProgram {
     default_version: "3.6.18",
     install_commands: &["apt install etcd-server etcd-client", "dnf install etcd"],
     download_url: "https://github.com/etcd-io/etcd/releases",
+    fork: None,
 };
 
 /// etcd 3.4 to 3.7.

@@ -25,6 +25,7 @@ const PROGRAM: ServerProgram = ServerProgram {
     default_version: "1.34.3",
     install_commands: &[],
     download_url: "https://kubernetes.io/releases/download/",
+    fork: None,
 };
 
 /// The length of the token of the user `admin`. The server listens on the loopback interface only.

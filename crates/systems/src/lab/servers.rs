@@ -24,6 +24,16 @@ pub struct ServerProgram {
     pub install_commands: &'static [&'static str],
     /// The vendor's page with all versions.
     pub download_url: &'static str,
+    /// A fork that can stand in for the server.
+    pub fork: Option<ServerFork>,
+}
+
+#[derive(Debug)]
+pub struct ServerFork {
+    /// The product's name, which also precedes the version in its output.
+    pub name: &'static str,
+    pub program: &'static str,
+    pub download_url: &'static str,
 }
 
 impl ServerProgram {
@@ -36,6 +46,13 @@ impl ServerProgram {
             self.variable,
             self.form.describe_value()
         );
+        let of_fork = self.fork.as_ref().map(|fork| {
+            format!(
+                "; for {}, download it from {} and name the program {}",
+                fork.name, fork.download_url, fork.program
+            )
+        });
+        let download = download + &of_fork.unwrap_or_default();
         if version.is_some() || self.install_commands.is_empty() {
             return download;
         }
@@ -213,7 +230,7 @@ impl ServerSearch<'_> {
             }
         }
         if let Some(found) =
-            self.installed_on_path(program).and_then(|s| usable_server(program, s)).filter(wanted)
+            self.installed_on_path(program).filter_map(|s| usable_server(program, s)).find(wanted)
         {
             return Ok(found);
         }
@@ -278,16 +295,19 @@ impl ServerSearch<'_> {
         })
     }
 
-    fn installed_on_path(&self, program: &ServerProgram) -> Option<ServerCandidate> {
-        let path = match program.form {
-            ProgramForm::Executable { program, .. } => self.find_on_path(program)?,
-            ProgramForm::Jars { script, .. } => {
-                let script = self.find_on_path(script)?.canonicalize().ok()?;
-                // The package of a distribution has the jars elsewhere.
-                Some(script.parent()?.parent()?.join("lib")).filter(|lib| lib.is_dir())?
-            }
+    fn installed_on_path(&self, program: &ServerProgram) -> impl Iterator<Item = ServerCandidate> {
+        let own = match program.form {
+            ProgramForm::Executable { program, .. } => self.find_on_path(program),
+            ProgramForm::Jars { script, .. } => self.find_jars_beside(script),
         };
-        Some(examine_unnamed(program, path, ProgramOrigin::Path))
+        let of_fork = program.fork.as_ref().and_then(|fork| self.find_on_path(fork.program));
+        own.into_iter().chain(of_fork).map(move |path| examine_unnamed(program, path, ProgramOrigin::Path))
+    }
+
+    /// The package of a distribution has the jars elsewhere.
+    fn find_jars_beside(&self, script: &str) -> Option<PathBuf> {
+        let script = self.find_on_path(script)?.canonicalize().ok()?;
+        Some(script.parent()?.parent()?.join("lib")).filter(|lib| lib.is_dir())
     }
 
     fn installed_by_package(&self, program: &ServerProgram) -> Option<ServerCandidate> {
@@ -358,7 +378,9 @@ fn read_version(program: &ServerProgram, path: &Path) -> Result<String, Unusable
         ProgramForm::Jars { .. } if !path.is_dir() => Err(Unusable::Absent),
         ProgramForm::Executable { version_argument, version_prefix, .. } => {
             let text = run_version_command(path, version_argument).ok_or(Unusable::Silent)?;
-            parse_version_output(&text, version_prefix).ok_or(Unusable::Silent)
+            let mut prefixes =
+                [version_prefix].into_iter().chain(program.fork.as_ref().map(|fork| fork.name));
+            prefixes.find_map(|prefix| parse_version_output(&text, prefix)).ok_or(Unusable::Silent)
         }
         ProgramForm::Jars { prefix, .. } => find_jar_version(path, prefix).ok_or(Unusable::Silent),
     }

@@ -7,7 +7,7 @@ use crate::facts::{BackendKind, Trouble, TroubleKind};
 use crate::format::vault::SealBlock;
 use crate::lab::UNSEAL_KEY_FILE;
 use crate::lab::member::{ClusterSetup, LabServer, MemberLocation, MemberSpec, PortRole, Readiness};
-use crate::lab::servers::{ProgramForm, ServerProgram};
+use crate::lab::servers::{ProgramForm, ServerFork, ServerProgram};
 use crate::lab::state::{Lab, LabMember};
 use crate::target::Secret;
 use crate::transport::Deadline;
@@ -26,6 +26,11 @@ pub const PROGRAM: ServerProgram = ServerProgram {
     default_version: "2.0.1",
     install_commands: &[],
     download_url: "https://releases.hashicorp.com/vault/",
+    fork: Some(ServerFork {
+        name: "OpenBao",
+        program: "bao",
+        download_url: "https://github.com/openbao/openbao/releases",
+    }),
 };
 
 #[derive(Debug)]

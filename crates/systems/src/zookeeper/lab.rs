@@ -17,6 +17,7 @@ pub const PROGRAM: ServerProgram = ServerProgram {
     default_version: "3.9.5",
     install_commands: &["apt install libzookeeper-java default-jre-headless"],
     download_url: "https://zookeeper.apache.org/releases.html",
+    fork: None,
 };
 
 const DEBIAN_JAR_DIR: &str = "/usr/share/java";

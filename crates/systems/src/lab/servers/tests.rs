@@ -13,6 +13,7 @@ const PROGRAM: ServerProgram = ServerProgram {
     default_version: "3.6.18",
     install_commands: &["apt install fake"],
     download_url: "https://fake.test/",
+    fork: None,
 };
 
 /// Its package is below the working directory: that of this machine must not count.
