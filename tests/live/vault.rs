@@ -32,6 +32,7 @@ cases!(passes {} matrix {
     histories("test_recover.Histories"),
     operations_as_root("test_operate.Operate"),
     advice("test_operate.Advice"),
-    guards("test_guards"),
+    guards("test_guards.Guards"),
+    forks("test_guards.Forks"),
     drills("test_operate.Drills"),
 });

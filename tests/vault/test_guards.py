@@ -134,3 +134,39 @@ class Guards(VaultTest):
         self.quorate("check", "--before-restart", "n3", codes=[4], says=["seal"])
         self.quorate("restart", "--yes", codes=[4], says=["seal"])
         self.assert_whole()
+
+
+class Forks(VaultTest):
+    """OpenBao differs from Vault here. `QUORATE_VAULT` chooses the program."""
+
+    def set_initialize_block(self, server, is_present):
+        path = server.dir / "vault.json"
+        settings = json.loads(path.read_text())
+        settings.pop("initialize", None)
+        request = {"operation": "update", "path": "sys/mounts/first", "data": {"type": "kv"}}
+        block = {"initialize": [{"mounts": {"request": [{"first": request}]}}]}
+        path.write_text(json.dumps(settings | (block if is_present else {})))
+
+    def test_a_server_that_initializes_itself_is_not_started_without_data(self):
+        self.start_cluster(transit=True)
+        n1, n2, n3 = self.servers
+        for server in (n1, n2):
+            self.set_initialize_block(server, True)
+        refusal = ["n2 would start without data", "`initialize` blocks"]
+        n2.lose_disk()
+        self.write()
+        self.quorate("member", "replace", "n2", "--yes", codes=[4], says=refusal)
+        self.lose_quorum([n3])
+        self.quorate("recover", "run", "--yes", codes=[4], says=refusal)
+        self.assertFalse(n2.runs())
+        # The survivor keeps its block: it starts with data.
+        self.set_initialize_block(n2, False)
+        self.quorate("recover", "run", "--yes")
+        self.assert_whole()
+
+    def test_a_backup_is_not_the_copy_of_a_standby(self):
+        self.start_cluster()
+        standby = next(server for server in self.servers if server.health() == 429)
+        target = (f"vault://{standby.host}:8200", "--token-file=token")
+        self.quorate("snapshot", "save", *target, "--to", "a.snap", codes=range(1, 256), says=["only the active server"])
+        self.assertFalse((self.dir / "a.snap").exists())

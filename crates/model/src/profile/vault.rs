@@ -77,7 +77,9 @@ pub(super) const PROFILE: Profile = Profile {
             "From Vault 1.19 on, its server seals itself. Stop it: it can join again only with an empty data directory.",
         ),
         serves_alone: ("has -dev or -recovery", "Remove that option from"),
-        stop_bootstrap: None,
+        stop_bootstrap: Some(
+            "Remove the `initialize` blocks from its settings: a server with data ignores them.",
+        ),
         position: "raft index",
         restart_leader: "Restart it last, and let another server take over first: `vault operator step-down`.",
         membership_login: "give a token that may update sys/storage/raft/remove-peer with --token-file",

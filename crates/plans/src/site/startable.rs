@@ -67,6 +67,24 @@ impl Site {
         judge_start(&starter, &StartScene::around(&name, facts))
     }
 
+    /// Whether its server makes a cluster of its own if it has no data, by its service or by its process.
+    pub(crate) fn bootstraps_alone(&self) -> Option<bool> {
+        let by_service = self.start.settings.known().map(|settings| settings.bootstraps_alone);
+        let of_consul = self.consul.setup.as_ref().map(|setup| setup.bootstraps_alone);
+        by_service.max(of_consul).max(self.vault.setup.as_ref().map(|setup| setup.bootstraps_alone))
+    }
+
+    pub(crate) fn refuse_bootstrap(&self, name: &str) -> Refusal {
+        let cure = self.backend.profile().words.stop_bootstrap.unwrap_or("Correct its settings.");
+        Refusal::new(
+            RefusalRule::CannotStart,
+            format!(
+                "{name} would start without data, and with its settings it then makes a cluster of its own"
+            ),
+            format!("On {}: {cure} Then repeat this command.", self.describe_shell()),
+        )
+    }
+
     /// Why it is not known whether its server can use its TLS files, as a phrase. The files of a container are never read.
     pub(crate) fn explain_unproven_start(&self, member: &Member) -> Option<String> {
         explain_unproven_start(&self.start, member).filter(|_| !self.is_container())
@@ -111,6 +129,18 @@ impl Site {
                 .into(),
         }
     }
+}
+
+/// Refuses when one of these members, which a plan starts without data, would make a cluster of its own instead of joining.
+pub(crate) fn check_joins_when_empty<'a>(
+    members: impl IntoIterator<Item = (&'a Member, &'a Site)>,
+) -> Result<(), Refusal> {
+    Refusal::join(
+        members
+            .into_iter()
+            .filter(|(_, site)| site.bootstraps_alone() == Some(true))
+            .map(|(member, site)| Err(site.refuse_bootstrap(&member.label()))),
+    )
 }
 
 /// Refuses when one of these members, to which a plan gives new data, would not start or would leave the others. A doubt about

@@ -31,6 +31,8 @@ pub struct VaultSetup {
     pub seal: Option<String>,
     /// The API addresses of its `retry_join`.
     pub joins: Vec<String>,
+    /// Whether it makes a cluster of its own if it has no data.
+    pub bootstraps_alone: bool,
 }
 
 impl VaultSetup {
@@ -42,6 +44,7 @@ impl VaultSetup {
             cluster_address: address.map(|address| address.authority()),
             log_store: if settings.uses_wal { ConsulLogStore::Wal } else { ConsulLogStore::BoltDb },
             seal: settings.seal.clone(),
+            bootstraps_alone: settings.initializes_itself,
             joins: settings
                 .joins
                 .iter()
@@ -202,6 +205,7 @@ pub(super) async fn read_start_settings(
         lack: super::seal_service::find_seal_lack(server, &settings, host, deadline).await,
         place: server.name_start(),
         serves_alone: ["dev", "recovery"].iter().any(|flag| server.command.has_switch(flag)),
+        bootstraps_alone: settings.initializes_itself,
         refusal: require_raft(&server.command, &settings).err().map(|why| why.to_string()),
         ..StartSettings::default()
     };

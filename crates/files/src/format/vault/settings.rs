@@ -21,6 +21,8 @@ pub struct VaultSettings {
     /// The service that unseals it, such as `transit`.
     pub seal: Option<String>,
     pub seals: Vec<SealBlock>,
+    /// Whether it has an `initialize` block. OpenBao 2.4 and later then makes a new cluster whenever it starts without data.
+    pub initializes_itself: bool,
 }
 
 /// The settings of one seal service.
@@ -152,6 +154,7 @@ impl VaultSettings {
                 self.seal = Some(kind.to_owned());
                 self.seals.push(SealBlock { kind: kind.to_owned(), values: block.values.clone() });
             }
+            ["initialize", ..] => self.initializes_itself = true,
             _ => {}
         }
     }
@@ -160,6 +163,25 @@ impl VaultSettings {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_initialize_block_is_found_in_both_languages() {
+        for (text, expected) in [
+            (r#"initialize "audit" { request "a" { operation = "update" data = { type = "file" } } }"#, true),
+            (r#"{"initialize": [{"audit": {"request": [{"a": {"path": "sys/audit/a"}}]}}]}"#, true),
+            (
+                r#"# initialize "audit" {}
+                storage "raft" { path = "initialize" }"#,
+                false,
+            ),
+        ] {
+            assert_eq!(
+                VaultSettings::parse(&[text.to_owned()], &BTreeMap::new()).initializes_itself,
+                expected,
+                "{text}"
+            );
+        }
+    }
 
     #[test]
     fn json_has_escapes_and_repeats_a_block_by_its_key() {

@@ -8,7 +8,7 @@ use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::profile::{JoinMethod, LogFormat};
 use crate::site::Site;
 use crate::site::declarations::{check_data_dir, check_service, check_service_is_own};
-use crate::site::startable::{check_mount_owners, check_startable};
+use crate::site::startable::{check_joins_when_empty, check_mount_owners, check_startable};
 
 impl Machine {
     /// Why nothing can be done there, as a phrase; `None` if its host and its service have answered.
@@ -88,7 +88,8 @@ impl Joining<'_> {
                     "Add `endpoint` of that member to the config file.",
                 )?;
             }
-            JoinMethod::AsLearner | JoinMethod::ByRequest => {}
+            JoinMethod::AsLearner => {}
+            JoinMethod::ByRequest => check_joins_when_empty([(&new, site)])?,
             JoinMethod::ByNumber => self.check_zookeeper(upkeep, site)?,
             JoinMethod::ByGossip => self.check_consul(upkeep, site, &new)?,
         }
@@ -178,23 +179,8 @@ impl Joining<'_> {
         let natives = upkeep.facts.native.consul().into_iter().flat_map(|consul| &consul.members);
         let mut gossip = natives.filter_map(|native| native.gossip.known()).flatten();
         let was_alone = gossip.any(|server| server.name == self.name && server.bootstrap);
-        let by_setup = site.consul.setup.as_ref().map(|setup| setup.bootstraps_alone);
-        if site
-            .start
-            .settings
-            .known()
-            .map(|settings| settings.bootstraps_alone)
-            .max(by_setup)
-            .unwrap_or(was_alone)
-        {
-            return refuse(
-                format!(
-                    "{} is configured with `bootstrap_expect = 1` or `bootstrap = true`: started without data, it makes a \
-                     cluster of its own",
-                    self.name
-                ),
-                format!("Remove that from its configuration on {}.", site.host),
-            );
+        if site.bootstraps_alone().unwrap_or(was_alone) {
+            return Err(site.refuse_bootstrap(self.name));
         }
         self.model.map_or(Ok(()), |model| crate::site::joining::check_can_join(new, site, model))
     }

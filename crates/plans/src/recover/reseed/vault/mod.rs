@@ -14,7 +14,7 @@ use crate::recover::copy_table::UsedData;
 use crate::recover::lost_members::describe_unusable_hosts;
 use crate::recover::planner::Draft;
 use crate::site::Site;
-use crate::site::startable::check_startable;
+use crate::site::startable::{check_joins_when_empty, check_startable};
 use seed::Seed;
 use std::collections::BTreeMap;
 
@@ -42,6 +42,7 @@ pub(super) fn draft_plan(mut chosen: ReseedChoice<'_>) -> Result<Draft, Refusal>
     let others: Vec<Place<'_>> =
         places.iter().copied().filter(|(member, _)| *member != seed.member).collect();
     let joining = if situation.alone { &[][..] } else { &others };
+    check_joins_when_empty(joining.iter().copied())?;
 
     let id = &chosen.cluster_id;
     let mut steps = steps::build_steps(&chosen, &seed, &others, joining);
