@@ -166,6 +166,10 @@ fn zoo_cfg(location: &MemberLocation, setup: &ClusterSetup, settings: &[String])
         location.address,
         port(ADMIN)
     );
+    // From 3.10 on, the AdminServer is off by default.
+    if !setup.extra_arguments.iter().any(|argument| argument.contains("admin.enableServer=")) {
+        text.push_str("admin.enableServer=true\n");
+    }
     match setup.tls {
         // The default of 64 MiB for each member is too much for a test's temporary directory.
         None => text.push_str("preAllocSize=1024\n"),
