@@ -222,7 +222,10 @@ pub async fn add_machines(target: &Target, facts: &mut Facts, options: &ObserveO
         if let Observed::Known(MemberMachine { activity, log, disk: Observed::Known(disk), .. }) =
             &mut machine
             && activity.known().is_some_and(|activity| *activity != ServerActivity::Running)
-            && log.known().is_none_or(|log| causes::find_own_cause(target.backend, log).is_none())
+            && log.known().is_none_or(|log| {
+                causes::find_own_cause(target.backend, log)
+                    .is_none_or(|(cause, _)| cause.effect != causes::Effect::Exits)
+            })
             && disk.has_data
         {
             let deadline = deadline.limited_to(DAMAGE_TIMEOUT);

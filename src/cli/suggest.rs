@@ -8,6 +8,7 @@ use super::command_tree;
 use super::member::MemberCommand;
 use crate::address::redact_user;
 use crate::advice::{Advice, NextStep, QuorateCommand, Repeat, SuggestedStep};
+use crate::drill::databases::find_on_path;
 use crate::render::escape;
 use crate::suggest::{name_target, suggest_command};
 use crate::target::Target;
@@ -45,6 +46,8 @@ impl Context {
             NextStep::Repeat(repeat) => Some(self.complete_repeat(repeat, target)),
             NextStep::OnHost(_) | NextStep::ByHand(_) => None,
         });
+        let has = |program| find_on_path(self.env.get("PATH").map(String::as_str), program).is_some();
+        advice.name_vault_client(|| if has("bao") && !has("vault") { "bao" } else { "vault" });
     }
 
     /// The text of completed advice, and its steps for JSON.

@@ -98,6 +98,7 @@ impl ConfigSource<'_> {
             has_tunnel,
             service,
             peers: Default::default(),
+            bootstraps_alone: None,
         })
     }
 

@@ -12,6 +12,8 @@ use crate::trust;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+/// Their key is in a file, or in a device of the machine.
+const LOCAL_SEALS: [&str; 2] = ["static", "pkcs11"];
 const MAX_REASON_CHARS: usize = 400;
 
 #[derive(Debug)]
@@ -56,7 +58,7 @@ impl SealService {
         let addresses = settings.find_transit_address().into_iter().chain(more_addresses).map(parse);
         let addresses: Vec<Address> =
             addresses.collect::<Result<_, _>>().map_err(SealServiceError::Address)?;
-        if addresses.is_empty() {
+        if addresses.is_empty() && !LOCAL_SEALS.contains(&settings.kind.as_str()) {
             return Err(SealServiceError::NoAddress(settings.kind));
         }
         Ok(SealService { settings, addresses })
@@ -64,7 +66,8 @@ impl SealService {
 
     pub(super) fn describe(&self) -> String {
         let addresses: Vec<String> = self.addresses.iter().map(Address::authority).collect();
-        format!("the {} seal at {}", self.settings.kind, addresses.join(", "))
+        let place = if addresses.is_empty() { "" } else { " at " };
+        format!("the {} seal{place}{}", self.settings.kind, addresses.join(", "))
     }
 
     /// Installs the seal settings for the next start of this server.

@@ -204,8 +204,10 @@ impl DrillContext<'_> {
             let ca = self.target.tls.ca.iter().map(|path| format!("-ca-cert={}", path.display()));
             let options: Vec<String> = ca.chain([format!("-address={}", member.endpoint)]).collect();
             let limit = humantime::format_duration(self.request.max_outage);
+            let status = await_status(self, member, deadline, |_| true).await;
+            let program = status.as_ref().map_or("vault", VaultServer::client_program);
             self.log(&format!(
-                "waiting {limit} for the key holders: vault operator unseal {}",
+                "waiting {limit} for the key holders: {program} operator unseal {}",
                 quote::shell_join(&options)
             ));
         }

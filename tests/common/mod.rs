@@ -6,6 +6,7 @@ pub mod compatibility;
 mod home;
 pub mod mock_servers;
 mod output;
+pub mod replay;
 pub mod report;
 mod waiting;
 

@@ -75,6 +75,7 @@ fn modelled() -> BTreeMap<&'static str, Answer> {
         "DebugConfig": {
             "ACLsEnabled": true,
             "ACLResolverSettings": { "ACLDefaultPolicy": "deny", "ACLDownPolicy": "extend-cache" },
+            "Bootstrap": false, "DevMode": false, "EnableRemoteScriptChecks": false, "LeaveOnTerm": false,
             "BootstrapExpect": 1, "DataDir": "/var/lib/consul", "DisableRemoteExec": true,
             "ConsulRaftHeartbeatTimeout": "5s", "ConsulRaftLeaderLeaseTimeout": "2.5s",
             "RaftLogStoreConfig": {

@@ -189,7 +189,10 @@ fn an_older_server_alone() {
 }
 
 fn of_real_servers(version: &str, nodes: usize) {
-    let cluster = consul(version, nodes, &[OPTIONS]);
+    // `consul_wal.rs` has the tests of the other store.
+    let store = versions::is_consul_from_1_20(version)
+        .then_some(r#"--server-arg=-hcl=raft_logstore { backend = "boltdb" }"#);
+    let cluster = consul(version, nodes, &Vec::from_iter([OPTIONS].into_iter().chain(store)));
     let client = Client::of(&cluster);
     let tokens = client.load();
     let saved = cluster.home.path("saved.snap");

@@ -11,7 +11,7 @@ cases!(recordings_hold {
     etcd_3_4("etcd", "3.4.23", "10"),
     etcd_3_6("etcd", "3.6.16", "8"),
     zookeeper("zookeeper", "3.9.5", "10"),
-    vault("vault", "2.0.1", "15"),
+    vault("vault", crate::versions::vault(), "15"),
 });
 
 /// Only the last commits of the database are lost, so the result must be exact.
@@ -116,9 +116,9 @@ cases!(loss_is_within_the_statement_as_root {} matrix {
     etcd_3_6("etcd", "3.6.18", 72),
     etcd_3_7("etcd", "3.7.5", 72),
     zookeeper("zookeeper", "3.9.5", 100),
-    consul("consul", "1.14.11", 50),
+    consul("consul", crate::versions::consul(), 50),
     consul_wal("consul", "1.14.11-wal", 50),
-    vault("vault", "2.0.1", 67),
+    vault("vault", crate::versions::vault(), 67),
 });
 
 fn a_misleading_past_changes_nothing(version: &str) {

@@ -42,7 +42,7 @@ fn holds_as_root(system: &str, layout: &str, faults: &str) {
     let version = match system {
         "etcd" => "3.6.18",
         "zookeeper" => "3.9.5",
-        _ => "1.14.11",
+        _ => crate::versions::consul(),
     };
     let server = find_installation(system, version);
     let seed = read_seed().to_string();

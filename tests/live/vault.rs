@@ -1,16 +1,23 @@
 //! Vault (`tests/vault/`). It is not open source, so `tests/it/vault/` has recordings of it, and only the matrix starts it.
-use crate::common::{Finish, Home};
+use crate::python::run_unittest;
 
 fn passes(name: &str) {
-    let home = Home::new();
-    let quorate = home.quorate();
-    let mut python = std::process::Command::new("python3");
-    python
-        .envs(quorate.get_envs().filter_map(|(name, value)| Some((name, value?))))
-        .env("QUORATE", quorate.get_program());
-    python.current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/vault"));
-    python.args(["-B", "-m", "unittest", name]).finish().exits(0);
+    run_unittest("vault", name, &[]);
 }
+
+fn passes_on_1_19(name: &str) {
+    let program = crate::versions::find_server("vault@1.19.0").1.join("vault");
+    run_unittest("vault", name, &[("QUORATE_VAULT", &program)]);
+}
+
+cases!(passes_on_1_19 {} matrix {
+    live_answers("record.Live"),
+    key_holders("test_recover.Recover.test_waits_for_the_key_holders"),
+    backup("test_recover.Recover.test_restores_a_backup"),
+    auto_unseal("test_recover.Recover.test_with_auto_unseal"),
+    upkeep("test_operate.Operate.test_restart_and_replace"),
+    drills("test_operate.Drills"),
+});
 
 cases!(passes {} matrix {
     live_answers("record.Live"),

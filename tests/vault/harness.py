@@ -1,8 +1,8 @@
 """Real Vault servers that quorate has not set up, their key holders, and a writer that notes what was acknowledged."""
 
+import functools
 import json
 import os
-import random
 import re
 import shlex
 import shutil
@@ -14,6 +14,7 @@ from pathlib import Path
 
 from clusters import vault
 from clusters.process import find_server
+from clusters.recording import choose_network
 from clusters.waiting import repeat, wait
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -25,14 +26,13 @@ def find_vault():
     return vault.find_program(find_server("vault", installs=False))
 
 
+@functools.cache
+def is_openbao():
+    return find_vault().name == "bao"
+
+
 def until(what, condition):
     return wait(what, condition, PATIENCE, pause=0.1)
-
-
-def choose_network():
-    """Each server has an address of its own, and Vault's usual ports."""
-    dice = random.SystemRandom()
-    return f"127.{dice.randrange(100, 250)}.{dice.randrange(1, 250)}"
 
 
 class Server:
@@ -53,6 +53,8 @@ class Server:
 
     def configure(self, storage, **more):
         settings = vault.build_settings(self.name, self.data, self.host, {"performance_multiplier": "2"} | vault.FAST_AUTOPILOT | storage)
+        if is_openbao():
+            settings["unsafe_allow_api_audit_creation"] = True
         (self.dir / "vault.json").write_text(json.dumps(settings | more))
 
     def make_client(self, token=None, timeout=30):

@@ -6,10 +6,9 @@ import tarfile
 import time
 from pathlib import Path
 
-from harness import VaultTest, until
+from clusters.recording import read_page, write_recording
+from harness import VaultTest, find_vault, is_openbao, until
 
-RECORDED = Path(__file__).with_name("recorded")
-NETWORK = "192.0.2"
 STATES = json.loads(Path(__file__).with_name("states.json").read_text())
 OPEN_PAGES = ["sys/health", "sys/seal-status", "sys/leader"]
 RAFT_PAGES = ["configuration", "autopilot/state", "autopilot/configuration"]
@@ -17,23 +16,23 @@ PAGES = [*OPEN_PAGES, "sys/ha-status", "sys/metrics", *(f"sys/storage/raft/{page
 BLESS = os.environ.get("QUORATE_BLESS") == "1"
 
 
+def find_recordings():
+    return Path(__file__).with_name("recorded") / ("openbao" if is_openbao() else "vault")
+
+
 def judge_state(test, state):
     quorum, roles, advice = (STATES[state][key] for key in ("quorum", "roles", "advice"))
     report = test.check()
     test.assertEqual((report["quorum"]["state"], [member["role"] for member in report["members"]]), (quorum, roles), state)
-    test.quorate("check", "--timeout=8s", codes=[2] if quorum == "lost" else (0, 1, 2), says=[advice])
+    test.quorate("check", "--timeout=8s", codes=[2] if quorum == "lost" else (0, 1, 2), says=[advice.replace("PROGRAM", find_vault().name)])
 
 
 class Live(VaultTest):
     def record(self, state):
         judge_state(self, state)
-        lines = []
-        for server in filter(lambda server: server.runs(), self.servers):
-            for page in PAGES:
-                status, headers, body = server.send("GET", page, token=self.token)
-                lines.append(json.dumps([server.host, page, status, headers.get("Location"), body.decode()]) + "\n")
+        lines = [read_page(server.make_client(self.token), f"/v1/{page}") for server in self.servers if server.runs() for page in PAGES]
         if BLESS:
-            (RECORDED / f"{state}.jsonl").write_text("".join(lines).replace(self.network, NETWORK))
+            write_recording(find_recordings() / f"{state}.jsonl.gz", lines, self.network)
 
     def test_each_state(self):
         self.start_cluster(performance_multiplier="5")
@@ -47,8 +46,8 @@ class Live(VaultTest):
         self.holds_keys = False
         n3.kill()
         if BLESS:
-            (RECORDED / "vault.snap").write_bytes(n1.send("GET", "sys/storage/raft/snapshot", token=self.token)[2])
-            with tarfile.open(RECORDED / "data.tar.gz", "w:gz") as archive:
+            (find_recordings() / "vault.snap").write_bytes(n1.send("GET", "sys/storage/raft/snapshot", token=self.token)[2])
+            with tarfile.open(find_recordings() / "data.tar.gz", "w:gz") as archive:
                 archive.add(n3.data, "data")
         n3.start()
         self.record("one-sealed")

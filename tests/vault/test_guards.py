@@ -1,8 +1,9 @@
 """What restarts, changes of members and recoveries must refuse on real Vault clusters."""
 
 import json
+import shutil
 
-from harness import VaultTest, until
+from harness import VaultTest, is_openbao, until
 
 
 class Guards(VaultTest):
@@ -130,7 +131,10 @@ class Guards(VaultTest):
         self.transit.kill()
         self.quorate("check", "--before-restart", "n3", codes=[4], says=["its seal service"])
         self.quorate("backup", codes=[2], says=["seal"])
-        self.quorate("check", "--only", "seal", codes=[2], says=["a server that restarts stays sealed"])
+        if is_openbao():
+            self.quorate("check", "--only", "seal", codes=[3], says=["does not tell whether its seal service works"])
+        else:
+            self.quorate("check", "--only", "seal", codes=[2], says=["a server that restarts stays sealed"])
         self.quorate("check", "--before-restart", "n3", codes=[4], says=["seal"])
         self.quorate("restart", "--yes", codes=[4], says=["seal"])
         self.assert_whole()
@@ -163,6 +167,45 @@ class Forks(VaultTest):
         self.set_initialize_block(n2, False)
         self.quorate("recover", "run", "--yes")
         self.assert_whole()
+
+    def test_hidden_settings_are_a_hazard_also_if_no_server_answers(self):
+        self.start_cluster(transit=True)
+        self.quorate("snapshot", "save", "--to", "a.snap")
+        for server in self.servers:
+            (server.dir / "start").write_text(server.service["start"])
+            server.service["start"] = f"sh {server.dir}/start"
+            server.lose_disk()
+        self.declare(self.servers)
+        plan = ("recover", "run", "--snapshot", "a.snap", "--dry-run")
+        if is_openbao():
+            self.quorate(*plan, codes=[4], says=["hazard unproven-start", "`initialize` blocks"])
+        self.quorate(*plan, *["--accept=unproven-start"] * is_openbao())
+
+    def test_a_disk_from_before_a_recovery_is_not_to_be_unsealed(self):
+        self.start_cluster()
+        n1, n2, _ = self.servers
+        self.lose_quorum([n1, n2])
+        self.quorate("recover", "run", "--yes")
+        self.holds_keys = False
+        n2.kill()
+        n2.start()
+        self.assertIn("operator unseal", self.quorate("check", "--timeout=8s", codes=(0, 1, 2)))
+        n2.kill()
+        shutil.rmtree(n2.data)
+        (n2.dir / "lost").rename(n2.data)
+        n2.start()
+        screen = self.quorate("check", "--timeout=8s", "--fail-on=warning", codes=[1], says=["from before a recovery", "quorate member replace prod n2"])
+        self.assertNotIn("operator unseal", screen)
+        n2.kill()
+        self.holds_keys = True
+        self.quorate("member", "replace", "n2", "--yes")
+        self.assert_whole()
+
+    def test_a_rotation_of_keys_that_keeps_the_unseal_keys_is_no_rekey(self):
+        self.start_cluster(1)
+        self.quorate("backup")
+        self.administer("sys/rotate/root" if is_openbao() else "sys/rotate", {})
+        self.quorate("check", "prod", "--only", "snapshot-age", "--deep")
 
     def test_a_backup_is_not_the_copy_of_a_standby(self):
         self.start_cluster()

@@ -6,7 +6,7 @@ import signal
 import socket
 import subprocess
 
-from harness import Operator, VaultTest, find_vault, until
+from harness import Operator, VaultTest, find_vault, is_openbao, until
 
 
 def unpack(file):
@@ -18,13 +18,13 @@ class Operate(VaultTest):
         self.start_cluster()
         self.holds_keys = False
         run = self.spawn("restart", "--yes")
-        self.read_until(run, "vault operator unseal")
+        self.read_until(run, f"{find_vault().name} operator unseal")
         run.send_signal(signal.SIGINT)
         self.assertEqual(run.wait(30), 75)
         self.assertEqual(sorted(server.health() for server in self.servers), [200, 429, 503])
         self.holds_keys = True
         self.quorate("recover", "resume", "--yes")
-        self.assertEqual([(server.dir / "log").read_text().count("Vault server started") for server in self.servers], [2, 2, 2])
+        self.assertEqual([(server.dir / "log").read_text().count(" server started!") for server in self.servers], [2, 2, 2])
         self.assert_whole()
 
         sealed, emptied = (server for server in self.servers if server.health() == 429)
@@ -96,7 +96,7 @@ class Operate(VaultTest):
         self.assertRaises(BlockingIOError, audit.accept)
         self.quorate(*drill, "--unseal-with", unseal.replace("cat", "head -1"), codes=[2], says=["1 of 2 keys"])
         self.quorate(*drill, "--unseal-with", "./missing", codes=[3], says=["command failed"])
-        self.quorate(*drill, "--max-outage", "2s", codes=[3], says=["vault operator unseal"])
+        self.quorate(*drill, "--max-outage", "2s", codes=[3], says=[f"{find_vault().name} operator unseal"])
         self.assert_no_secret_is_kept()
 
     def test_a_restore_drill_reaches_only_the_seal_service(self):
@@ -133,8 +133,12 @@ class Advice(VaultTest):
         self.start_cluster()
         n1, _, n3 = self.servers
         self.administer("sys/storage/raft/remove-peer", {"server_id": "n3"})
-        until("it knows", lambda: "vault is sealed" in (n3.dir / "log").read_text())
-        self.quorate("inspect", str(n3.dir / "log"), codes=(1, 2), says=["quorate member add"])
+        if is_openbao():
+            # It does not learn of its removal, and goes on as a standby.
+            self.quorate("check", codes=(0, 1, 2), says=["n3 unlisted"])
+        else:
+            until("it knows", lambda: "vault is sealed" in (n3.dir / "log").read_text())
+            self.quorate("inspect", str(n3.dir / "log"), codes=(1, 2), says=["quorate member add"])
         n3.lose_disk()
         n3.configure({}, cluster_addr=f"https://{n3.host}:8209")
         n3.start()

@@ -9,7 +9,7 @@ import signal
 import time
 import tomllib
 
-from harness import VaultTest, until
+from harness import VaultTest, find_vault, is_openbao, until
 
 RECOVER = ("recover", "run", "--yes")
 
@@ -33,7 +33,7 @@ class Recover(VaultTest):
         self.quorate("recover", "run", "--dry-run")
         self.quorate("recover", "plan", says=["that of n3", "2 of its 3 unseal keys"])
         run = self.spawn(*RECOVER)
-        self.read_until(run, f"has 0 of 2 keys: `vault operator unseal -address={n3.url}`")
+        self.read_until(run, f"has 0 of 2 keys: `{find_vault().name} operator unseal -address={n3.url}`")
         n3.ask("sys/unseal", {"key": self.keys[0]})
         self.read_until(run, "has 1 of 2 keys")
         run.send_signal(signal.SIGINT)
@@ -111,7 +111,8 @@ class Recover(VaultTest):
         self.assertEqual(run.wait(240), 0, run.stderr.read())
         self.assertIn("prod is recovered.", run.stdout.read())
         self.assert_whole()
-        self.assertFalse(any((server.data / "raft/raft.db").exists() for server in self.servers))
+        # OpenBao has no WAL, and ignores the setting.
+        self.assertEqual({(server.data / "raft/raft.db").exists() for server in self.servers}, {is_openbao()})
         self.quorate("recover", "clean", "--yes", says=["Deleted "])
         self.assert_whole()
 
@@ -281,8 +282,12 @@ class Recover(VaultTest):
         self.quorate(*plan, "--accept", "revoked-leases", codes=[4], says=["hazard open-access", "1 record of auth methods"])
 
     def rekey(self, shares):
-        nonce = self.administer("sys/rekey/init", {"secret_shares": shares, "secret_threshold": shares})["nonce"]
-        self.keys = [self.administer("sys/rekey/update", {"key": key, "nonce": nonce}) for key in self.keys][-1]["keys"]
+        def ask(step, body):
+            # Since 2.5, OpenBao has turned off the path that needs no token.
+            return self.administer(f"sys/rotate/root/{step}", body)["data"] if is_openbao() else self.administer(f"sys/rekey/{step}", body)
+
+        nonce = ask("init", {"secret_shares": shares, "secret_threshold": shares})["nonce"]
+        self.keys = [ask("update", {"key": key, "nonce": nonce}) for key in self.keys][-1]["keys"]
 
     def test_check_finds_a_backup_from_before_a_rekey(self):
         self.start_cluster()

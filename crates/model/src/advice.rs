@@ -26,6 +26,8 @@ pub struct Advice {
 enum Part {
     Words(String),
     Step(NextStep),
+    /// The name of Vault's client at the start of a command. That of OpenBao takes the same arguments.
+    VaultClient(&'static str),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -142,13 +144,22 @@ impl Advice {
         }
     }
 
+    /// `choose` is called only if the advice has a command of that client.
+    pub fn name_vault_client(&mut self, choose: impl Fn() -> &'static str) {
+        for part in &mut self.parts {
+            if let Part::VaultClient(name) = part {
+                *name = choose();
+            }
+        }
+    }
+
     /// Adapts the advice to files that were read under another path.
     pub fn replace_path(&mut self, read: &str, shown: &str) {
         for part in &mut self.parts {
             match part {
                 Part::Words(text) | Part::Step(NextStep::ByHand(text)) => *text = text.replace(read, shown),
                 Part::Step(NextStep::Quorate(command)) => command.replace_path(read, shown),
-                Part::Step(NextStep::Repeat(_) | NextStep::OnHost(_)) => {}
+                Part::Step(NextStep::Repeat(_) | NextStep::OnHost(_)) | Part::VaultClient(_) => {}
             }
         }
     }
@@ -172,7 +183,7 @@ impl Advice {
     pub fn steps(&self) -> impl Iterator<Item = &NextStep> {
         self.parts.iter().filter_map(|part| match part {
             Part::Step(step) => Some(step),
-            Part::Words(_) => None,
+            Part::Words(_) | Part::VaultClient(_) => None,
         })
     }
 
@@ -200,6 +211,10 @@ impl Advice {
             let step = match part {
                 Part::Words(words) => {
                     text.push_str(words);
+                    continue;
+                }
+                Part::VaultClient(name) => {
+                    text.push_str(name);
                     continue;
                 }
                 Part::Step(NextStep::Quorate(own)) => SuggestedStep::Quorate { command: own.to_string() },

@@ -82,7 +82,7 @@ hazard_names! {
     UnprovenBackup = "unproven-backup",
     /// A new server may have the id of a voter, and take its seat.
     UnprovenId = "unproven-id",
-    /// A cluster that serves is stopped, and its servers may not start again.
+    /// A cluster that serves is stopped, and its servers may not start again. Or an empty server may make a cluster of its own.
     UnprovenStart = "unproven-start",
     /// A member gets a peer URL at which its server does not listen.
     UnreachableMember = "unreachable-member",

@@ -68,6 +68,9 @@ pub trait Platform: Debug + Send + Sync {
     /// By its settings: its data directory, then that of its log if it has one. Empty if they do not tell.
     fn find_dirs(&self, container: &str) -> Vec<PathBuf>;
 
+    /// Whether its server makes a cluster of its own if it has no data. `None` if its settings do not tell.
+    fn bootstraps_alone(&self, container: &str) -> Option<bool>;
+
     /// The `ETCD_` variables of a server, if no script can have changed them.
     fn find_variables(&self, container: &str) -> Option<BTreeMap<String, String>>;
 
@@ -414,6 +417,8 @@ pub struct DeclaredMember {
     pub has_tunnel: bool,
     pub service: Option<ServiceManager>,
     pub peers: KnownPeers,
+    /// What [`Platform::bootstraps_alone`] says of its container.
+    pub bootstraps_alone: Option<bool>,
 }
 
 /// What the machine of a server that was found there tells of its cluster. It counts only when no member answers.

@@ -57,9 +57,9 @@ pub(super) fn run_to_end(
     for name in lost.iter().filter(|_| session.way != RunMode::Rollback) {
         let next = match session.target.backend {
             BackendKind::Etcd => QuorateCommand::new("member add").with("--peer-urls", ["URL"]),
-            BackendKind::Zookeeper | BackendKind::Consul | BackendKind::Vault => {
-                QuorateCommand::new("member replace")
-            }
+            // The list of a recovered Vault has only the servers that have joined.
+            BackendKind::Vault => QuorateCommand::new("member add"),
+            BackendKind::Zookeeper | BackendKind::Consul => QuorateCommand::new("member replace"),
         };
         let advice = Advice::offer(format!("{name} is lost. When it has a new host: "), next.operand(name));
         text.push_str(&(context.phrase_advice(&advice, session.target) + "\n"));

@@ -121,7 +121,7 @@ fn is_usable(program: &Path) -> bool {
 pub(super) const TRUSTED_PATH: &str = "PATH (without programs that other users can change)";
 
 /// The first program of this name on PATH that no other user can change.
-pub(super) fn find_on_path(path: Option<&str>, program: &str) -> Option<PathBuf> {
+pub(crate) fn find_on_path(path: Option<&str>, program: &str) -> Option<PathBuf> {
     let dirs = path.unwrap_or_default().split(':').filter(|dir| !dir.is_empty());
     dirs.map(|dir| PathBuf::from(dir).join(program)).find(|program| is_usable(program))
 }

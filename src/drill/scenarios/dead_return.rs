@@ -4,6 +4,8 @@
 //! Where the cluster goes on as the same one, they are members of it: one after the other returns to its old address, and
 //! must take the data of the others. Two at once, without the others, could still form the old quorum: no recovery of
 //! these systems can prevent that, so its plan says to keep them off.
+//!
+//! Vault goes on as the same cluster, but with new keys for Raft. So its old members must stay outside too.
 
 use super::Scenario;
 use crate::drill::context::{DrillContext, EVENT_TIMEOUT, lost_data_dir};
@@ -28,9 +30,9 @@ const READ_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub(super) const SCENARIO: Scenario = Scenario {
     slug: "dead-return",
-    about: "After the recovery, the lost members return with their old data. Expected for etcd: `check` \
-            reports them, and they cannot join, vote or serve. For the other systems: they join, and take the \
-            data of the others.",
+    about: "After the recovery, the lost members return with their old data. Expected for etcd and Vault: \
+            `check` reports them, and they cannot join, vote or serve. For the other systems: they join, and \
+            take the data of the others.",
     nodes: 3,
     needs: &[],
     run: Some(|drill, writes| Box::pin(run(drill, writes))),
@@ -40,12 +42,15 @@ async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<
     let members = drill.members_leader_first().await?;
     let (dead, left) = drill.split_majority(&members);
     let (load, recovery) = drill.lose_quorum_and_recover(&members).await?;
-    if recovery.as_ref().is_some_and(RecoverySummary::keeps_cluster) {
+    let is_locked_out = drill.target.backend.profile().recovery.renews_peer_keys;
+    if !is_locked_out && recovery.as_ref().is_some_and(RecoverySummary::keeps_cluster) {
         for name in dead {
             return_as_member(drill, name, &left[0], &load).await?;
         }
     } else if let Some(recovery) = recovery {
-        return_at_new_addresses(drill, dead, &recovery).await?;
+        if !recovery.keeps_cluster() {
+            return_at_new_addresses(drill, dead, &recovery).await?;
+        }
         return_at_old_address(drill, &dead[0], &recovery, &load).await?;
         let (_, quorum, whole) = drill.wait_until_healthy(drill.request.nodes).await;
         drill.expect("all members are serving after the old members are stopped", whole, quorum.why);
@@ -102,17 +107,22 @@ async fn return_at_old_address(
     drill.timeline.add_event(&format!("old {name} replaces the new one"));
     drill.log(&format!("{name} is running with its old data at its own address"));
     let began = drill.timeline.clock().elapsed_ms();
-    let split_brain = |facts: &Facts| {
+    let (check, subject) = if recovery.keeps_cluster() {
+        ("quorum-margin", name)
+    } else {
+        ("split-brain", &recovery.old_cluster)
+    };
+    let find_report = |facts: &Facts| {
         let findings = drill.run_checks(facts).into_iter();
-        findings.filter(|finding| finding.status == Status::Fail).find(|f| f.check.slug == "split-brain")
+        findings.filter(|finding| finding.status == Status::Fail).find(|f| f.check.slug == check)
     };
     let deadline = Deadline::after(EVENT_TIMEOUT);
-    let (facts, ..) = drill.wait_until(deadline, |facts, _| split_brain(facts).is_some()).await;
-    let summary = split_brain(&facts).map_or_else(String::new, |finding| finding.summary);
+    let (facts, ..) = drill.wait_until(deadline, |facts, _| find_report(facts).is_some()).await;
+    let summary = find_report(&facts).map_or_else(String::new, |finding| finding.summary);
     drill.expect(
         "`check` reports the member of the old cluster",
-        summary.contains(&recovery.old_cluster),
-        format!("split-brain: {summary}"),
+        summary.contains(subject),
+        format!("{check}: {summary}"),
     );
     let attempts = try_writes(drill, one).await?;
     drill.timeline.end_phase("return", began);

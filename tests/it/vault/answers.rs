@@ -1,18 +1,13 @@
 //! Servers that repeat what real ones answered in each state of `states.json`.
 
-use super::{copy_snapshot, find_recording, run};
+use super::{PRODUCTS, copy_snapshot, find_recording, run};
 use crate::common::Home;
-use jiff::fmt::rfc2822::DateTimePrinter;
+use crate::common::replay::{Page, Replay};
 use serde::Deserialize;
 use serde_json::Value;
-use std::collections::{BTreeMap, BTreeSet};
-use std::io::{BufRead, BufReader, Write};
-use std::net::{TcpListener, TcpStream};
+use std::collections::BTreeMap;
 use std::os::unix::fs::PermissionsExt;
-use std::sync::{Arc, Mutex};
 
-/// Stands for the first three numbers of each address in a recording.
-const RECORDED_NETWORK: &str = "192.0.2";
 const SNAPSHOT: &str = "sys/storage/raft/snapshot";
 const TOKEN: &str = "a-token-of-this-test";
 const WITH_TOKEN: &[(&str, &str)] = &[("VAULT_TOKEN", TOKEN)];
@@ -26,58 +21,11 @@ struct State {
     advice: String,
 }
 
-#[derive(Clone)]
-struct Page {
-    status: u16,
-    location: Option<String>,
-    body: Vec<u8>,
-}
-
-#[derive(Default)]
-struct Shared {
-    /// By host and path.
-    pages: BTreeMap<(String, String), Page>,
-    /// Which host has got which token.
-    tokens: BTreeSet<(String, String)>,
-}
-
-/// Each server has an address of its own, and Vault's usual port. They end with the test process.
-struct Replay {
-    hosts: [String; 3],
-    shared: Arc<Mutex<Shared>>,
+fn start(state: &str) -> Replay {
+    Replay::start(&find_recording("vault", &format!("{state}.jsonl.gz")))
 }
 
 impl Replay {
-    fn start(state: &str) -> Replay {
-        let recorded =
-            std::fs::read_to_string(find_recording(&format!("{state}.jsonl"))).expect("a recording");
-        let mut tries = (0..10).map(|_| format!("127.{}.{}", fastrand::u8(100..250), fastrand::u8(1..250)));
-        tries
-            .find_map(|network| Replay::start_in(&network, &recorded))
-            .expect("port 8200 is free on loopback")
-    }
-
-    fn start_in(network: &str, recorded: &str) -> Option<Replay> {
-        let hosts = [1, 2, 3].map(|number| format!("{network}.{number}"));
-        let listeners: Option<Vec<TcpListener>> =
-            hosts.iter().map(|host| TcpListener::bind((host.as_str(), 8200)).ok()).collect();
-        let replay = Replay { hosts, shared: Arc::default() };
-        let mut running = BTreeSet::new();
-        for line in recorded.replace(RECORDED_NETWORK, network).lines() {
-            let (host, path, status, location, body): (String, String, u16, Option<String>, String) =
-                serde_json::from_str(line).expect("a recorded answer");
-            replay.set_page(&host, &path, Page { status, location, body: body.into_bytes() });
-            running.insert(host);
-        }
-        for (listener, host) in listeners?.into_iter().zip(replay.hosts.clone()) {
-            if running.contains(&host) {
-                let shared = replay.shared.clone();
-                std::thread::spawn(move || serve(&listener, &host, &shared));
-            }
-        }
-        Some(replay)
-    }
-
     fn target(&self) -> String {
         format!("vault://{}", self.hosts.join(","))
     }
@@ -87,49 +35,18 @@ impl Replay {
     }
 
     fn set_page(&self, host: &str, path: &str, page: Page) {
-        self.shared.lock().expect("no server panics").pages.insert((host.into(), path.into()), page);
+        self.lock().pages.insert((format!("{host}:8200"), format!("/v1/{path}")), page);
     }
 
     fn take_tokens(&self) -> Vec<(String, String)> {
-        std::mem::take(&mut self.shared.lock().expect("no server panics").tokens).into_iter().collect()
+        std::mem::take(&mut self.lock().tokens).into_iter().collect()
     }
 
     /// Since the last call, only this server has got a token, and only this one.
     #[track_caller]
     fn assert_only_token(&self, index: usize, token: &str) {
-        assert_eq!(self.take_tokens(), [(self.hosts[index].clone(), token.to_owned())]);
+        assert_eq!(self.take_tokens(), [(format!("{}:8200", self.hosts[index]), token.to_owned())]);
     }
-}
-
-fn serve(listener: &TcpListener, host: &str, shared: &Mutex<Shared>) {
-    std::thread::scope(|scope| {
-        for stream in listener.incoming().flatten() {
-            scope.spawn(move || answer(stream, host, shared));
-        }
-    });
-}
-
-fn answer(mut stream: TcpStream, host: &str, shared: &Mutex<Shared>) -> Option<()> {
-    let mut reader = BufReader::new(&stream);
-    // An attempt at TLS has no line end, and would wait for an answer.
-    reader.fill_buf().ok()?.first().filter(|first| first.is_ascii_uppercase())?;
-    let head: Vec<String> =
-        reader.lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
-    let path = head.first()?.split(' ').nth(1)?.trim_start_matches("/v1/");
-    let mut headers = head.iter().filter_map(|line| line.split_once(": "));
-    let token = headers.find(|(name, _)| name.eq_ignore_ascii_case("x-vault-token"));
-    let page = {
-        let mut shared = shared.lock().ok()?;
-        shared.tokens.extend(token.map(|(_, token)| (host.to_owned(), token.to_owned())));
-        shared.pages.get(&(host.to_owned(), path.to_owned())).cloned()
-    };
-    let Page { status, location, body } =
-        page.unwrap_or(Page { status: 404, location: None, body: Vec::new() });
-    let location = location.map(|url| format!("Location: {url}\r\n")).unwrap_or_default();
-    let date = DateTimePrinter::new().timestamp_to_rfc9110_string(&jiff::Timestamp::now()).ok()?;
-    let headers = format!("{location}Date: {date}\r\nContent-Length: {}", body.len());
-    let head = format!("HTTP/1.0 {status} Recorded\r\n{headers}\r\n\r\n");
-    stream.write_all(&[head.as_bytes(), &body].concat()).ok()
 }
 
 #[track_caller]
@@ -154,8 +71,11 @@ fn each_state_has_its_quorum_roles_and_advice() {
     let states: BTreeMap<String, State> =
         serde_json::from_str(include_str!("../../vault/states.json")).expect("the states");
     assert!(!states.is_empty());
-    for (name, state) in states {
-        let target = Replay::start(&name).target();
+    for ((name, state), (product, program)) in
+        states.iter().flat_map(|state| PRODUCTS.map(|product| (state, product)))
+    {
+        let target = Replay::start(&find_recording(product, &format!("{name}.jsonl.gz"))).target();
+        let (name, advice) = (format!("{product} {name}"), state.advice.replace("PROGRAM", program));
         let report = check(&home, &target, WITH_TOKEN);
         assert_eq!(report["quorum"]["state"], state.quorum, "{name}");
         let members = report["members"].as_array().expect("members").iter();
@@ -164,7 +84,7 @@ fn each_state_has_its_quorum_roles_and_advice() {
             state.roles,
             "{name}"
         );
-        let screen = run(&home, &format!("check --timeout=8s {target}"), WITH_TOKEN).shows(&[&state.advice]);
+        let screen = run(&home, &format!("check --timeout=8s {target}"), WITH_TOKEN).shows(&[&advice]);
         let codes = if state.quorum == "lost" { 2..=2 } else { 0..=2 };
         assert!(codes.contains(&screen.code), "{}", screen.describe());
         assert!(!screen.stdout.contains(TOKEN) && !screen.stderr.contains(TOKEN), "{name}");
@@ -173,22 +93,26 @@ fn each_state_has_its_quorum_roles_and_advice() {
 
 #[test]
 fn without_a_token_only_what_open_pages_prove_is_said() {
-    let (home, healthy) = (Home::new(), Replay::start("healthy"));
+    let (home, healthy) = (Home::new(), start("healthy"));
     let ran = run(&home, &format!("check --timeout=8s {}", healthy.target()), &[]).shows(&["token"]);
     assert!([0, 1, 3].contains(&ran.code), "{}", ran.describe());
     assert_eq!(healthy.take_tokens(), []);
-    assert_eq!(check(&home, &Replay::start("stale-leader").target(), &[])["quorum"]["state"], "lost");
-    let sealed = format!("vault://{}", Replay::start("one-sealed").hosts[2]);
+    assert_eq!(check(&home, &start("stale-leader").target(), &[])["quorum"]["state"], "lost");
+    let sealed = format!("vault://{}", start("one-sealed").hosts[2]);
     assert_eq!(check(&home, &sealed, &[])["quorum"]["state"], "unknown");
 }
 
 #[test]
 fn a_token_follows_no_redirect_to_an_address_that_was_not_named() {
-    let (home, replay) = (Home::new(), Replay::start("healthy"));
+    let (home, replay) = (Home::new(), start("healthy"));
     let [active, standby, _] = &replay.hosts;
-    let location = Some(format!("{}/v1/{SNAPSHOT}", replay.url(0)));
-    replay.set_page(active, SNAPSHOT, Page { status: 200, location: None, body: copy_snapshot(&home) });
-    replay.set_page(standby, SNAPSHOT, Page { status: 307, location, body: Vec::new() });
+    let headers = [("Location".into(), format!("{}/v1/{SNAPSHOT}", replay.url(0)))].into();
+    replay.set_page(
+        active,
+        SNAPSHOT,
+        Page { status: 200, headers: BTreeMap::new(), body: copy_snapshot(&home) },
+    );
+    replay.set_page(standby, SNAPSHOT, Page { status: 307, headers, body: Vec::new() });
     let save = |hosts: &str| run(&home, &format!("snapshot save --to a.snap vault://{hosts}"), WITH_TOKEN);
     check(&home, &format!("vault://{standby}"), WITH_TOKEN);
     save(standby).exits(2).shows(&["follows no redirect"]);
@@ -202,7 +126,7 @@ fn a_token_follows_no_redirect_to_an_address_that_was_not_named() {
 
 #[test]
 fn the_variables_of_both_clients_are_read() {
-    let (home, replay) = (Home::new(), Replay::start("healthy"));
+    let (home, replay) = (Home::new(), start("healthy"));
     let (first, second) = (replay.url(0), replay.url(1));
     let (vault, own, fork) = (("VAULT_ADDR", first.as_str()), ("VAULT_TOKEN", "own"), ("BAO_TOKEN", "fork"));
     write_private(&home, ".vault-token", "saved");
@@ -233,11 +157,7 @@ fn the_variables_of_both_clients_are_read() {
 #[test]
 fn saved_facts_give_the_same_findings() {
     let home = Home::new();
-    let live = check(
-        &home,
-        &format!("{} --save-facts facts.json", Replay::start("one-sealed").target()),
-        WITH_TOKEN,
-    );
+    let live = check(&home, &format!("{} --save-facts facts.json", start("one-sealed").target()), WITH_TOKEN);
     assert_eq!(read_json(&home, "facts.json")[0]["format"], 3);
     let saved = run(&home, "check --facts facts.json -o json", &[]);
     assert!((0..=2).contains(&saved.code), "{}", saved.describe());
@@ -250,7 +170,7 @@ fn saved_facts_give_the_same_findings() {
 
 #[test]
 fn locks_and_single_keys_are_refused() {
-    let (home, target) = (Home::new(), Replay::start("healthy").target());
+    let (home, target) = (Home::new(), start("healthy").target());
     copy_snapshot(&home);
     run(&home, &format!("lock exec {target} job -- true"), &[]).exits(125).shows(&["has no locks"]);
     let restore = format!("restore vault.snap {target} --prefix a");
@@ -262,9 +182,10 @@ fn locks_and_single_keys_are_refused() {
 
 /// n1 is active. The list has another address of it, as after `vault operator migrate`, and also other members unless it is alone.
 fn start_with_moved_active(is_alone: bool) -> Replay {
-    let replay = Replay::start("healthy");
-    let mut shared = replay.shared.lock().expect("no server panics");
-    for (_, page) in shared.pages.iter_mut().filter(|((_, path), _)| path == "sys/storage/raft/configuration")
+    let replay = start("healthy");
+    let mut shared = replay.lock();
+    for (_, page) in
+        shared.pages.iter_mut().filter(|((_, path), _)| path == "/v1/sys/storage/raft/configuration")
     {
         let mut body: Value = serde_json::from_slice(&page.body).expect("JSON");
         let servers = body["data"]["config"]["servers"].as_array_mut().expect("servers");
@@ -302,8 +223,8 @@ fn an_active_server_at_another_cluster_address_is_one_member() {
 
 #[test]
 fn the_active_server_is_not_stopped_in_the_place_of_a_dead_one() {
-    let (home, replay) = (Home::new(), Replay::start("healthy"));
-    replay.shared.lock().expect("no server panics").pages.retain(|(host, _), _| *host != replay.hosts[2]);
+    let (home, replay) = (Home::new(), start("healthy"));
+    replay.lock().pages.retain(|(host, _), _| !host.starts_with(&replay.hosts[2]));
     write_private(&home, "token", TOKEN);
     let config = format!(
         "[clusters.c]\nbackend = \"vault\"\nendpoints = [\"{}\", \"{}\"]\nauth = {{ token_file = \"token\" }}\n\
@@ -320,8 +241,12 @@ fn the_active_server_is_not_stopped_in_the_place_of_a_dead_one() {
 
 #[test]
 fn advice_names_only_options_that_work_for_vault() {
-    let (home, replay) = (Home::new(), Replay::start("healthy"));
-    replay.set_page(&replay.hosts[0], SNAPSHOT, Page { status: 200, location: None, body: b"cut".to_vec() });
+    let (home, replay) = (Home::new(), start("healthy"));
+    replay.set_page(
+        &replay.hosts[0],
+        SNAPSHOT,
+        Page { status: 200, headers: BTreeMap::new(), body: b"cut".to_vec() },
+    );
     let saved = run(&home, &format!("snapshot save --to a.snap {}", replay.target()), WITH_TOKEN).exits(2);
     assert!(!saved.stderr.contains("another member"), "{}", saved.describe());
     let checked = run(&home, &format!("check --timeout=8s {}", replay.target()), &[]);
@@ -330,4 +255,17 @@ fn advice_names_only_options_that_work_for_vault() {
     write_private(&home, "token", "of-the-file");
     run(&home, &format!("drill run readiness {} --token-file token", replay.target()), &[]);
     assert!(replay.take_tokens().iter().any(|(_, token)| token == "of-the-file"));
+}
+
+#[test]
+fn advice_names_the_client_that_this_machine_has() {
+    let home = Home::new();
+    let target = Replay::start(&find_recording("openbao", "one-empty.jsonl.gz")).target();
+    let path = home.path("").display().to_string();
+    for (installed, advised) in [("other", "vault"), ("bao", "bao"), ("vault", "vault")] {
+        std::fs::set_permissions(home.file(installed, ""), PermissionsExt::from_mode(0o755))
+            .expect("our file");
+        let report = check(&home, &target, &[("PATH", &path), ("VAULT_TOKEN", TOKEN)]);
+        assert!(report.to_string().contains(&format!("Never run `{advised} operator init`")), "{report:#}");
+    }
 }

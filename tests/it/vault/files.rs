@@ -1,6 +1,6 @@
 //! A snapshot and a data directory, whole and damaged.
 
-use super::{copy_snapshot, find_recording, run};
+use super::{PRODUCTS, copy_snapshot, find_recording, run};
 use crate::common::Home;
 use flate2::Compression;
 use flate2::read::{GzDecoder, GzEncoder};
@@ -31,9 +31,23 @@ fn a_snapshot_is_sound_and_its_damage_is_named() {
 }
 
 #[test]
+fn a_snapshot_of_openbao_is_sound() {
+    let snapshot = find_recording("openbao", "vault.snap").display().to_string();
+    Home::new().run(&["snapshot", "inspect", &snapshot]).exits(0).shows(&[
+        "SOUND",
+        "2 of its 3 unseal keys",
+        "n3",
+    ]);
+}
+
+#[test]
 fn a_data_directory_is_read_and_its_damage_is_named() {
+    PRODUCTS.into_iter().for_each(|(product, _)| read_and_damage_data(product));
+}
+
+fn read_and_damage_data(product: &str) {
     let home = Home::new();
-    let archive = fs::File::open(find_recording("data.tar.gz")).expect("the recorded directory");
+    let archive = fs::File::open(find_recording(product, "data.tar.gz")).expect("the recorded directory");
     tar::Archive::new(GzDecoder::new(archive)).unpack(home.path("")).expect("unpacked");
     let files = run(&home, "inspect data -o json", &[]).exits(0).json();
     let servers = files["data"]["servers"].as_array().expect("servers").iter();

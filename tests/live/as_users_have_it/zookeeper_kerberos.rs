@@ -156,21 +156,26 @@ fn a_login_follows_trust_between_realms_and_passes_over_an_unavailable_kdc() {
     let own = std::fs::read_to_string(site.kdc.path("krb5.conf")).expect("readable");
     site.kdc.home.file("krb5.conf", &format!("{own}{paths}"));
     site.kdc.restart(0);
-    let write_settings = |kdcs: &[std::net::SocketAddr]| {
-        let kdcs: String = kdcs.iter().map(|address| format!(" kdc = {address}\n")).collect();
-        let realms =
-            format!(" USERS.TEST = {{\n{kdcs} }}\n BETWEEN.TEST = {{\n kdc = {}\n }}\n", between.address);
+    let write_settings = |of_users: &[std::net::SocketAddr], of_between: &[std::net::SocketAddr]| {
+        let [of_users, of_between]: [String; 2] = [of_users, of_between]
+            .map(|kdcs| kdcs.iter().map(|address| format!(" kdc = {address}\n")).collect());
+        let realms = format!(" USERS.TEST = {{\n{of_users} }}\n BETWEEN.TEST = {{\n{of_between} }}\n");
         site.kdc.home.file("krb5.conf", &format!("{own}{realms}{paths}"));
     };
     let keytab = users.path("ops.keytab");
     let login = format!("--keytab={keytab} --server-principal=zookeeper/localhost@QUORATE.TEST");
     let unavailable = start_unavailable_kdc("USERS.TEST");
-    for kdcs in [&[users.address][..], &[users.address, unavailable], &[unavailable, users.address]] {
-        write_settings(kdcs);
+    for (of_users, of_between) in [
+        (&[users.address][..], &[between.address][..]),
+        (&[users.address, unavailable], &[between.address]),
+        (&[unavailable, users.address], &[between.address]),
+        (&[users.address], &[start_unavailable_kdc("BETWEEN.TEST"), between.address]),
+    ] {
+        write_settings(of_users, of_between);
         site.kdc.run(&format!("kinit -kt {keytab} ops@USERS.TEST; kvno zookeeper/localhost@QUORATE.TEST"));
         site.lock(&login).exits(0);
     }
-    write_settings(&[unavailable]);
+    write_settings(&[unavailable], &[between.address]);
     site.lock(&login).shows(&["USERS.TEST", "its service is unavailable"]);
 }
 

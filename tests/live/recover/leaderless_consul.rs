@@ -34,7 +34,11 @@ fn two_restarted_survivors_of_five_are_recovered() {
             .count()
             == 2
     });
-    wait("each has voted for the other", || cluster.endpoints()[..2].iter().all(|url| has_only_voted(url)));
+    if !versions::is_consul_from_1_20(versions::consul()) {
+        wait("each has voted for the other", || {
+            cluster.endpoints()[..2].iter().all(|url| has_only_voted(url))
+        });
+    }
     cluster.run(&["recover", "run", "--yes"]).exits(0);
     has_keys(&cluster, &[]);
 }

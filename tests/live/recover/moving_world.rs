@@ -190,7 +190,8 @@ fn one_old_consul_server_does_not_outvote_the_recovered_cluster(backend: &'stati
         let agent: serde_json::Value = serde_json::from_str(&agent).expect("JSON");
         agent["Stats"]["raft"]["term"].as_str().and_then(|term| term.parse::<u64>().ok()).expect("a term")
     };
-    let has_pre_vote = backend == "consul_wal";
+    let has_pre_vote =
+        backend == "consul_wal" || crate::versions::is_consul_from_1_20(crate::versions::consul());
     // More elections than n1 has by itself until it is recovered, and the new cluster has afterwards.
     let term = read_term(&world, 0) + if has_pre_vote { 6 } else { 25 };
     let old = Store::open(world.cluster.endpoints()[2]);

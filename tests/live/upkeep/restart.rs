@@ -54,7 +54,8 @@ cases!(members_restart_one_at_a_time {
     etcd("etcd", versions::etcd()), zookeeper("zookeeper", versions::zookeeper()), consul("consul", versions::consul())
 } matrix {
     etcd_3_4("etcd", "3.4.23"), etcd_3_5("etcd", "3.5.37"), etcd_3_7("etcd", "3.7.5"),
-    zookeeper_3_8("zookeeper", "3.8.3"), consul_1_13("consul", "1.13.9"), consul_wal("consul", "1.14.11-wal")
+    zookeeper_3_8("zookeeper", "3.8.3"), zookeeper_3_10("zookeeper", "3.10.0"),
+    consul_1_13("consul", "1.13.9"), consul_wal("consul", "1.14.11-wal")
 });
 
 /// After an election, the leader reports the new epoch, and its followers the old one until a client writes.

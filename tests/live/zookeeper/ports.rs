@@ -42,7 +42,17 @@ fn ports_without_tls_are_said_to_be_so(version: &str) {
     cluster.wait_for_quorum_state("healthy");
 }
 
-cases!(ports_without_tls_are_said_to_be_so { zookeeper(versions::zookeeper()) } matrix { zookeeper_3_8("3.8.3") });
+cases!(ports_without_tls_are_said_to_be_so { zookeeper(versions::zookeeper()) } matrix { zookeeper_3_8("3.8.3"), zookeeper_3_10("3.10.0") });
+
+fn tls_ports_in_server_lines(name: &str) {
+    crate::python::run_unittest("zookeeper", &format!("test_listed_ports.ListedPorts.{name}"), &[]);
+}
+
+cases!(tls_ports_in_server_lines {} matrix {
+    checks("test_checks_find_both_ports_and_read_the_page"),
+    changes("test_changes_of_members_and_a_recovery_keep_the_ports"),
+    new_server("test_a_new_server_that_lists_only_itself_is_not_started_unseen"),
+});
 
 #[test]
 fn secure_ports_of_each_kind_show_their_certificates() {

@@ -255,6 +255,9 @@ fn etcd_metrics() -> EtcdMetrics {
         current_revision: Some(1000.0),
         compacted_at_seconds: Some(1_795_608_000.0),
         keys: Some(100.0),
+        watchers: Some(0.0),
+        slow_watchers: Some(0.0),
+        new_leases: Some(0.0),
         ..EtcdMetrics::default()
     }
 }

@@ -131,6 +131,14 @@ impl Tally {
         }
     }
 
+    /// Like [`Tally::need`], for a metric that a page lacks. `what` names what it measures.
+    pub fn need_published<T>(&mut self, what: &str, metric: Option<T>) -> Option<T> {
+        if metric.is_none() {
+            self.add_gap(Reason::about(what, "this server publishes no such metric"), Severity::Warning);
+        }
+        metric
+    }
+
     /// Like [`Tally::need`], for a datum without which a restart of the member cannot be allowed.
     pub fn need_for_restart<'a, T>(&mut self, what: &str, observed: &'a Observed<T>) -> Option<&'a T> {
         if let Observed::Unknown(why) = observed {

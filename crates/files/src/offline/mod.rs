@@ -132,8 +132,9 @@ pub fn verify_archive(
 }
 
 pub fn describe_seal(data: &crate::facts::VaultData) -> Option<crate::facts::SnapshotSeal> {
-    let root_key_sha256 = data.root_key_hash.map(|hash| crate::value::format_hex(&hash));
-    Some(crate::facts::SnapshotSeal { settings: data.seal.clone()?, root_key_sha256 })
+    let [root_key_sha256, unseal_key_sha256] =
+        [data.root_key_hash, data.unseal_key_hash].map(|hash| Some(crate::value::format_hex(&hash?)));
+    Some(crate::facts::SnapshotSeal { settings: data.seal.clone()?, root_key_sha256, unseal_key_sha256 })
 }
 
 /// The fingerprint is the same for two archives between which no client has changed anything; `None` if it cannot be read.

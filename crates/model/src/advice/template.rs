@@ -2,9 +2,10 @@
 //!
 //! Only the template is parsed. Values are put in afterwards, so text from a server cannot become a step, or a second argument.
 
-use super::{Advice, QuorateCommand};
+use super::{Advice, Part, QuorateCommand};
 
 const COMMAND_START: &str = concat!('`', "quorate", ' ');
+const VAULT_CLIENT: &str = "vault";
 
 impl Advice {
     /// `template` is our own text. `fill` puts values into each piece of prose, and into each argument of a command.
@@ -17,12 +18,21 @@ impl Advice {
             searched = template.len() - after.len();
             // An example in which something is left out cannot be typed.
             if !command.contains('…') {
-                advice = advice.append(fill(&template[prose..start])).then(fill_command(command, &fill));
+                advice = advice
+                    .append(fill_prose(&template[prose..start], &fill))
+                    .then(fill_command(command, &fill));
                 prose = searched;
             }
         }
-        advice.append(fill(&template[prose..]))
+        advice.append(fill_prose(&template[prose..], &fill))
     }
+}
+
+fn fill_prose(template: &str, fill: &impl Fn(&str) -> Advice) -> Advice {
+    let Some(start) = template.find("`vault ") else { return fill(template) };
+    let (before, command) = template.split_at(start + 1);
+    let client = Advice { parts: vec![Part::VaultClient(VAULT_CLIENT)] };
+    fill(before).append(client).append(fill_prose(&command[VAULT_CLIENT.len()..], fill))
 }
 
 fn fill_command(template: &str, fill: &impl Fn(&str) -> Advice) -> QuorateCommand {

@@ -421,6 +421,19 @@ impl ConsulMetrics {
         !self.heartbeats.is_empty() || names.any(|name| name.starts_with("raft."))
     }
 
+    /// Whether the interval has had so many writes that each timer of a write must have a sample, also if its last one fell into the
+    /// next interval.
+    pub fn has_writes(&self) -> bool {
+        const FEWEST: u64 = 5;
+        let timers = [
+            "raft.commitTime",
+            "raft.leader.dispatchLog",
+            "raft.rpc.appendEntries.storeLogs",
+            "raft.fsm.apply",
+        ];
+        timers.iter().filter_map(|name| self.samples.get(*name)).any(|sample| sample.count >= FEWEST)
+    }
+
     /// The latency of appending log entries to disk: from the leader, else from the follower, else from the store
     /// (BoltDB only).
     pub fn log_sync_sample(&self) -> Option<(&'static str, MetricSample)> {

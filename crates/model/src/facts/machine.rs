@@ -42,6 +42,9 @@ pub struct MemberMachine {
     /// a cluster that was given up.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_left_by_recovery: bool,
+    /// Whether its log ends before a recovery that has given the other servers new keys for their connections.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_data_from_before_recovery: bool,
     /// `None` if its data directory is not known.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub start: Option<super::StartFacts>,

@@ -105,19 +105,39 @@ pub struct VaultLeader {
 }
 
 /// What a key holder types. The address of a pod or a container exists only inside its network.
-pub fn format_unseal_command(endpoint: &str, tls_name: Option<&str>, workload: Option<&Workload>) -> String {
-    let tls_name = tls_name
+pub fn format_unseal_command(
+    endpoint: &str,
+    server: Option<&VaultServer>,
+    workload: Option<&Workload>,
+) -> String {
+    let program = server.map_or("vault", VaultServer::client_program);
+    let tls_name = server
+        .and_then(|server| server.tls_name.as_deref())
         .map(|name| format!(" {}", shell_join(&[format!("-tls-server-name={name}")])))
         .unwrap_or_default();
     let address = shell_join(&[format!("-address={endpoint}")]) + &tls_name;
     let contained = workload.and_then(|workload| Some((workload, workload.find_container_at(endpoint)?)));
-    let Some((workload, container)) = contained else { return format!("vault operator unseal {address}") };
+    let Some((workload, container)) = contained else {
+        return format!("{program} operator unseal {address}");
+    };
     let name = shell_join(std::slice::from_ref(&container.name));
     let engine = if workload.place.starts_with("podman:") { "podman" } else { "docker" };
     match &workload.stateful_set {
         // The Helm charts set VAULT_ADDR in the pod.
-        Some(set) => format!("{} exec -it {name} -- vault operator unseal{tls_name}", set.kubectl),
-        None => format!("{engine} exec -it {name} vault operator unseal {address}"),
+        Some(set) => format!("{} exec -it {name} -- {program} operator unseal{tls_name}", set.kubectl),
+        None => format!("{engine} exec -it {name} {program} operator unseal {address}"),
+    }
+}
+
+impl VaultServer {
+    /// OpenBao began with 2.0, and has the same numbers for other releases. Unlike Vault of that age, it does not name its edition.
+    pub fn is_openbao(&self) -> bool {
+        let major = self.version.split('.').next().and_then(|major| major.parse::<u32>().ok());
+        self.is_enterprise.is_none() && !self.version.contains("+ent") && major >= Some(2)
+    }
+
+    pub fn client_program(&self) -> &'static str {
+        if self.is_openbao() { "bao" } else { "vault" }
     }
 }
 

@@ -273,8 +273,17 @@ pub struct ZookeeperServer {
     pub election: String,
     /// Where clients connect, `HOST:PORT`; `None` where the line does not tell.
     pub client: Option<String>,
+    /// Where clients connect with TLS. A line can have that since 3.10.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub secure_client: Option<String>,
     /// Whether it is an observer.
     pub observer: bool,
+}
+
+impl ZookeeperServer {
+    pub fn find_client(&self, uses_tls: bool) -> Option<&String> {
+        if uses_tls { self.secure_client.as_ref() } else { self.client.as_ref() }
+    }
 }
 
 /// Numbers since the server's start.

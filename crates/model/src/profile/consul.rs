@@ -69,6 +69,7 @@ pub(super) const PROFILE: Profile = Profile {
         lists_members_by_ip: true,
         holds_requests_without_leader: true,
         forgets_members_at_restart: true,
+        renews_peer_keys: false,
         start_s: 2,
         election_s: 15,
     },

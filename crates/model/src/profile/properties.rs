@@ -130,6 +130,8 @@ pub struct RecoveryProfile {
     pub holds_requests_without_leader: bool,
     /// Without a leader, a restarted server has the names of the others only in its files.
     pub forgets_members_at_restart: bool,
+    /// Whether the servers get new keys for their connections, so that one with old data cannot reach them.
+    pub renews_peer_keys: bool,
     /// Usual time until a server runs.
     pub start_s: u64,
     /// Usual time until there is a leader.

@@ -69,6 +69,7 @@ pub(super) const PROFILE: Profile = Profile {
         lists_members_by_ip: false,
         holds_requests_without_leader: false,
         forgets_members_at_restart: true,
+        renews_peer_keys: true,
         start_s: 2,
         election_s: 5,
     },

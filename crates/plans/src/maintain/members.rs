@@ -22,6 +22,7 @@ use crate::profile::JoinMethod;
 use crate::site::Site;
 use crate::site::container_hold::PlannedHold;
 use crate::site::planned_rename::PlannedRename;
+use crate::site::startable::{find_unproven_join, find_unread_lists};
 use crate::site::steps::path_exists;
 
 /// Seconds until a service manager reports a server that it has started.
@@ -139,8 +140,13 @@ pub fn plan_joining(
     let is_old = |member: &Member| joining.old.is_some_and(|old| old.id == member.id);
     let outcome =
         |member: &Member| if is_old(member) { MemberOutcome::Rejoins } else { MemberOutcome::Unchanged };
+    let place = (joining.name, &joining.machine.site);
+    let is_new = upkeep.facts.common.members.iter().all(|member| member.name != joining.name);
+    let unproven_join =
+        find_unproven_join([place], upkeep.facts, None).or(find_unread_lists(is_new.then_some(place)));
     let lost_writes = hazards::judge_old_data(joining.name, &joining.machine.site.start);
-    let open_hazards = joining.find_unproven_id(upkeep.facts).into_iter().chain(lost_writes).collect();
+    let open_hazards =
+        joining.find_unproven_id(upkeep.facts).into_iter().chain(unproven_join).chain(lost_writes).collect();
     let copies = joining.find_other_data().into_iter().collect();
     let plan = Plan { open_hazards, copies, ..upkeep.new_plan(Purpose::Members, list.steps, outcome) };
     if joining.hold.is_some() {

@@ -4,7 +4,8 @@
 use super::position::{CopyReader, find_first_transaction, find_transaction};
 use super::{MemberDirs, Position};
 use crate::copies::{DataCopy, DatedEntry, LogTimes, MemberList, Rebirth, relate};
-use crate::facts::{Facts, LogPosition, Member, NativeFacts, Role, StartFacts};
+use crate::facts::{CommonFacts, Facts, LogPosition, Member, NativeFacts, Role, StartFacts};
+use crate::format::consul::TERM_JUMP;
 use crate::format::zookeeper::TxnHeader;
 use crate::host::Hosts;
 use crate::profile::{Consensus, LogFormat};
@@ -53,6 +54,28 @@ pub(crate) async fn compare_history(
         && common.members.iter().any(|member| member.label() == name && member.started);
     start.is_history_unread = found.is_none() && !has_met;
     start.later_histories = found.unwrap_or_default();
+}
+
+/// Whether the log of this member ends before a recovery that has locked it out. Only a recovery raises the term by so much.
+pub(crate) async fn precedes_recovery(
+    name: &str,
+    facts: &CommonFacts,
+    target: &Target,
+    hosts: &Hosts,
+) -> Option<bool> {
+    const MOST_MISSED_ELECTIONS: u64 = 1000;
+    let leader = facts.reachable_members().find(|member| member.role == Role::Leader)?;
+    let is_recovered =
+        |term: &&u64| target.backend.profile().recovery.renews_peer_keys && **term >= TERM_JUMP;
+    let term = leader.term.known().filter(is_recovered)?;
+    let member = target.members.get(name)?;
+    let spec = member.host.as_ref()?;
+    let at = MemberDirs { host: spec.name(), dir: member.data_dir.as_ref()?.join("raft"), wal_dir: None };
+    let host = hosts.open(spec).ok()?;
+    let end =
+        CopyReader { host: host.as_ref(), backend: target.backend, at: &at }.read_position().await.ok()??;
+    // The log of a server that waits to join has at most the first member list, in term 1.
+    Some(end.term > 1 && term.saturating_sub(end.term) > MOST_MISSED_ELECTIONS)
 }
 
 /// Raft entries have no time, so there it shows only while the stopped member is ahead of the leader, or if etcd lists it as never

@@ -102,6 +102,11 @@ pub(super) struct CatchUp {
 
 impl CatchUp {
     pub(super) fn check(&mut self, facts: &Facts, member: &MemberRef) -> Result<(), Delay> {
+        if let Some(sealed) = member.find(&facts.common).filter(|found| found.role == Role::Sealed) {
+            let server = facts.native.vault().and_then(|vault| vault.find_answer(sealed));
+            let why = describe_sealed(&member.name, &member.endpoint, server, facts.common.workload.as_ref());
+            return Err(Delay::Expected(ErrorChain::msg(why)));
+        }
         // A server answers only when it has read its data.
         let found =
             member.find_serving(&facts.common).map_err(|delay| Delay::Expected(delay.into_reason()))?;

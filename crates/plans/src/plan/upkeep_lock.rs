@@ -72,7 +72,7 @@ pub fn describe_missing_lock(why: &str, backend: &str) -> Hazard {
         HazardName::NoUpkeepLock,
         "another operator could change the cluster at the same time",
         GateError::NoLock(ErrorChain::msg(why)).to_string(),
-        Advice::from(format!("{cure} a login that may write {MARK_KEY}:")).and(Advice::offer(
+        Advice::from(cure).say(format!(" a login that may write {MARK_KEY}:")).and(Advice::offer(
             "the rights are in ",
             crate::advice::QuorateCommand::new("runbook show").operand(format!("{backend}-hardening")),
         )),

@@ -93,6 +93,9 @@ impl LiveDriver {
             AnyOperation::SeedServer(seed) => Some(seed.accepted_epoch).filter(|epoch| *epoch > 0),
             _ => None,
         });
+        let is_ensemble = done.iter().any(
+            |step| matches!(&step.action, AnyOperation::SeedServer(seed) if seed.epoch_begins_ms.is_none()),
+        );
         loop {
             diagnostic::pause(WATCH_INTERVAL).await;
             for effect in &mut effects {
@@ -109,10 +112,12 @@ impl LiveDriver {
                     return format!("it cannot succeed unless {what}, but {why}");
                 }
             }
-            if let Some(seeded) = seeded_epoch
-                && let Some(why) = explain_old_epoch(&self.observe_starting_members().await, seeded)
-            {
-                return why;
+            if is_ensemble || seeded_epoch.is_some() {
+                let facts = self.observe_starting_members().await;
+                let standalone = explain_standalone(&facts).filter(|_| is_ensemble);
+                if let Some(why) = standalone.or_else(|| explain_old_epoch(&facts, seeded_epoch?)) {
+                    return why;
+                }
             }
         }
     }
@@ -161,6 +166,17 @@ fn watch_server(step: &Step) -> Option<WatchedEffect> {
         grace: STOPPED_LIMIT + delay,
         until: None,
     })
+}
+
+/// A script can hide a `zoo.cfg` that lists no other server.
+fn explain_standalone(facts: &Facts) -> Option<String> {
+    let mut servers = facts.native.zookeeper()?.members.iter();
+    let alone = servers.find(|server| server.srvr.known().is_some_and(|srvr| srvr.mode == "standalone"))?;
+    Some(format!(
+        "{} runs standalone, and accepts writes that the ensemble does not get. Stop it now, and keep a copy of its data \
+         directory, which alone has them. Then give it the `server.N` lines of all members, start it, and resume",
+        alone.endpoint
+    ))
 }
 
 /// A ZooKeeper server refuses a leader whose epoch is below the one that it has accepted.

@@ -260,10 +260,13 @@ async fn compare_history(
     facts: &Facts,
     deadline: Deadline,
 ) {
+    let deadline = deadline.limited_to(deadline.remaining() / 2);
+    machine.has_data_from_before_recovery =
+        deadline.run(later_history::precedes_recovery(name, &facts.common, target, hosts)).await
+            == Some(Some(true));
     if let Some(start) =
         machine.start.as_mut().filter(|_| machine.activity.known() == Some(&ServerActivity::Stopped))
     {
-        let deadline = deadline.limited_to(deadline.remaining() / 2);
         later_history::compare_history(start, name, facts, target, hosts, deadline).await;
     }
 }

@@ -94,6 +94,8 @@ pub struct Site {
     pub disk: Observed<Option<MemberDisk>>,
     /// What it would start with. Not read in containers.
     pub start: crate::facts::StartFacts,
+    /// Whether the settings of its container make a cluster of their own without data.
+    pub container_bootstraps_alone: Option<bool>,
     /// Whether its server starts after a reboot of its host.
     pub boot: Observed<crate::facts::BootStart>,
     /// Whom files of its server have to belong to, by its unit.
@@ -127,6 +129,7 @@ impl Site {
             service,
             running: Observed::unknown("its host was not queried"),
             timed_out: None,
+            container_bootstraps_alone: None,
             login_refusal: None,
             about_to_start_s: None,
             locked_by: None,

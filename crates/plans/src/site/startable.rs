@@ -1,8 +1,9 @@
 //! Whether the servers that a plan stops may be started again.
 
 use super::Site;
-use crate::advice::advice;
-use crate::facts::{CommonFacts, Member, StartObstacle};
+use crate::advice::{Advice, advice};
+use crate::facts::{CommonFacts, Facts, Member, StartObstacle, StoredSeal, VaultData};
+use crate::hazard::{Hazard, HazardName};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::quote::shell_join;
 use crate::service::{ServiceManager, ServiceState};
@@ -67,11 +68,12 @@ impl Site {
         judge_start(&starter, &StartScene::around(&name, facts))
     }
 
-    /// Whether its server makes a cluster of its own if it has no data, by its service or by its process.
+    /// Whether its server makes a cluster of its own if it has no data, by its service, its process or its container.
     pub(crate) fn bootstraps_alone(&self) -> Option<bool> {
         let by_service = self.start.settings.known().map(|settings| settings.bootstraps_alone);
         let of_consul = self.consul.setup.as_ref().map(|setup| setup.bootstraps_alone);
-        by_service.max(of_consul).max(self.vault.setup.as_ref().map(|setup| setup.bootstraps_alone))
+        let of_vault = self.vault.setup.as_ref().map(|setup| setup.bootstraps_alone);
+        by_service.max(of_consul).max(of_vault).max(self.container_bootstraps_alone)
     }
 
     pub(crate) fn refuse_bootstrap(&self, name: &str) -> Refusal {
@@ -81,7 +83,10 @@ impl Site {
             format!(
                 "{name} would start without data, and with its settings it then makes a cluster of its own"
             ),
-            format!("On {}: {cure} Then repeat this command.", self.describe_shell()),
+            match self.is_container() {
+                true => format!("{cure} Then repeat this command."),
+                false => format!("On {}: {cure} Then repeat this command.", self.describe_shell()),
+            },
         )
     }
 
@@ -141,6 +146,55 @@ pub(crate) fn check_joins_when_empty<'a>(
             .filter(|(_, site)| site.bootstraps_alone() == Some(true))
             .map(|(member, site)| Err(site.refuse_bootstrap(&member.label()))),
     )
+}
+
+/// With auto-unseal, OpenBao runs its `initialize` blocks at once, before a run can look at the process. `data` tells
+/// the product if no server answers.
+pub(crate) fn find_unproven_join<'a>(
+    members: impl IntoIterator<Item = (&'a str, &'a Site)>,
+    facts: &Facts,
+    data: Option<&VaultData>,
+) -> Option<Hazard> {
+    let servers = &facts.native.vault()?.servers;
+    let is_unknown = facts.common.reachable_members().next().is_none() && data.is_none();
+    let can_initialize = is_unknown
+        || servers.iter().any(|server| server.is_openbao() && server.seal.is_automatic)
+        || data.is_some_and(|data| {
+            data.is_of_openbao && data.seal.as_ref().is_some_and(StoredSeal::is_automatic)
+        });
+    let unread = members.into_iter().filter(|(_, site)| can_initialize && site.bootstraps_alone().is_none());
+    let names: Vec<&str> = unread.map(|(name, _)| name).collect();
+    (!names.is_empty()).then(|| {
+        Hazard::new(
+            HazardName::UnprovenStart,
+            "an empty server of OpenBao makes a second cluster if its settings have `initialize` blocks",
+            format!("the settings of {} cannot be read", names.join(", ")),
+            Advice::by_hand("Remove any `initialize` block from these settings, and accept the hazard then."),
+        )
+    })
+}
+
+/// `members` are new to a ZooKeeper ensemble. A server that lists no other one serves alone, and acknowledges writes that are lost.
+pub(crate) fn find_unread_lists<'a>(
+    members: impl IntoIterator<Item = (&'a str, &'a Site)>,
+) -> Option<Hazard> {
+    let unread = members.into_iter().filter_map(|(name, site)| {
+        let has_own_list = site.backend.profile().members.has_own_lists && !site.is_container();
+        let why = site.zookeeper.config.reason().filter(|_| has_own_list)?;
+        Some(format!("the zoo.cfg of {name} is not known: {why}"))
+    });
+    let unread: Vec<String> = unread.collect();
+    (!unread.is_empty()).then(|| {
+        Hazard::new(
+            HazardName::UnprovenStart,
+            "a new server that does not list the others serves alone, and the writes that it accepts are lost",
+            unread.join("; "),
+            Advice::by_hand(
+                "Let its `service` start it with `zkServer.sh start FILE`, or with systemd. Otherwise write the `server.N` lines \
+                 of all members to its zoo.cfg, and accept the hazard then.",
+            ),
+        )
+    })
 }
 
 /// Refuses when one of these members, to which a plan gives new data, would not start or would leave the others. A doubt about

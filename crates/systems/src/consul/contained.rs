@@ -1,4 +1,4 @@
-use super::discovery::{Settings, choose_endpoint};
+use super::discovery::{Settings, bootstraps_alone, choose_endpoint};
 use crate::address::Address;
 use crate::discovery::contained::credentials::{ServerLogin, ServerTls, find_client_files};
 use crate::discovery::contained::{ContainedServer, ServerReader, keep_literal, listens_on_loopback};
@@ -79,6 +79,8 @@ pub(super) fn describe_server(reader: &ServerReader<'_>) -> Result<ContainedServ
         dirs: value("data-dir", "data_dir").or(usual_dir).iter().map(|dir| command.resolve(dir)).collect(),
         loopback_ports: ports.into_iter().filter_map(|port| port.try_into().ok()).collect(),
         peers: joins.filter_map(|join| Some(Address::parse(join, false, 8301).ok()?.host)).collect(),
+        // An entry script can add the option, so its absence proves nothing.
+        bootstraps_alone: bootstraps_alone(command, &settings).then_some(true),
         ..ContainedServer::default()
     })
 }

@@ -273,7 +273,7 @@ pub(super) async fn read_start_settings(
 }
 
 /// `bootstrap_expect = 1` is the same as `bootstrap` (agent/config/builder.go), and a server for development needs neither.
-fn bootstraps_alone(command: &LaunchCommand, settings: &Settings) -> bool {
+pub(super) fn bootstraps_alone(command: &LaunchCommand, settings: &Settings) -> bool {
     let expected = command.flag("bootstrap-expect").and_then(|number| number.parse().ok());
     let is_first = match command.flag("bootstrap") {
         Some(value) => value != "false",

@@ -71,6 +71,7 @@ pub(super) fn describe_server(reader: &ServerReader<'_>) -> ContainedServer {
         advertised_hosts,
         loopback_ports,
         peers: urls("initial-cluster").into_iter().map(|at| at.host).collect(),
+        bootstraps_alone: None,
         variables: runs_itself
             .then(|| variables.map(|(name, value)| (name.clone(), value.clone())).collect()),
     }

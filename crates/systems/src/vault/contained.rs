@@ -45,6 +45,8 @@ pub(super) fn describe_server(reader: &ServerReader<'_>) -> Result<ContainedServ
         advertised_hosts: cluster.map(|address| address.host).into_iter().collect(),
         loopback_ports: ports.filter(|_| listens.as_ref().is_none_or(listens_on_loopback)).collect(),
         peers: list_joins(&settings).map(|address| address.host).collect(),
+        bootstraps_alone: (setup.bootstraps_alone || settings.storage.is_some())
+            .then_some(setup.bootstraps_alone),
         ..ContainedServer::default()
     })
 }

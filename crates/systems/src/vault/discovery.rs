@@ -105,7 +105,9 @@ async fn read_settings(
             texts.push(server.read_file(host, &file, deadline).await?);
         }
     }
-    Ok(VaultSettings::parse(&texts, &server.command.env))
+    let settings = VaultSettings::parse(&texts, &server.command.env);
+    // OpenBao has no WAL, and ignores `raft_wal`.
+    Ok(VaultSettings { uses_wal: settings.uses_wal && server.command.program() != "bao", ..settings })
 }
 
 pub(super) async fn describe_server(

@@ -208,8 +208,8 @@ fn list_tls_needs(get: impl Fn(&str) -> Option<String>) -> Vec<TlsNeed> {
 fn guess_peer_endpoints(list: &ZookeeperConfig, own_id: Option<&str>, endpoint: &str) -> Vec<String> {
     let scheme = if endpoint.starts_with(TLS_SCHEME) { TLS_SCHEME } else { "" };
     let guess = |server: &ZookeeperServer| {
-        if let Some(client) = server.client.as_ref().filter(|_| scheme.is_empty()) {
-            return Some(client.clone());
+        if let Some(client) = server.find_client(!scheme.is_empty()) {
+            return Some(format!("{scheme}{client}"));
         }
         let port = endpoint.rsplit(':').next()?.parse().ok()?;
         let peer = Address { port, ..Address::parse(&server.quorum, false, 1).ok()? };
@@ -265,6 +265,9 @@ fn choose_endpoint(
     }
     if let Some(listed) = own_line.and_then(|line| line.client.clone()) {
         return Ok(listed);
+    }
+    if let Some(listed) = own_line.and_then(|line| line.secure_client.as_ref()) {
+        return Ok(format!("{TLS_SCHEME}{listed}"));
     }
     let port = settings.get("secureClientPort").context("its configuration names no port for clients")?;
     // A certificate has the name by which the peers know the server, and rarely loopback.

@@ -91,7 +91,10 @@ fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> O
 
 fn judge_commit_time(metrics: &ConsulMetrics, policy: &Policy, tally: &mut Tally) {
     let limit = policy.value(&COMMIT_MEAN_WARN);
-    let Some(sample) = metrics.samples.get("raft.commitTime") else { return };
+    let sample = metrics.samples.get("raft.commitTime");
+    let sample =
+        if metrics.has_writes() { tally.need_published("the commit latency", sample) } else { sample };
+    let Some(sample) = sample else { return };
     if sample.mean > limit {
         let message = "average commit latency is {mean} (limit {limit}); the slowest of {samples} commits took \
                            {slowest}";

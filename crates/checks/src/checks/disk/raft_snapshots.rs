@@ -47,6 +47,7 @@ const RECREATE: Fix = Fix::changing_members(
 fn judge(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
     let tally =
         each_member(consul.responding_members(facts), Severity::Critical, |(member, native), tally| {
+            tally.need("the entries since its newest snapshot", &native.raft, Severity::Warning);
             tally.add_problems(overdue_problem(native, policy));
             let Some(local) = native.here.known() else { return };
             if let Some(dir) = tally.need("its snapshots", &local.snapshots, Severity::Critical) {

@@ -1,5 +1,7 @@
 use super::start_failure::{DataLoss, find_data_loss};
-use crate::facts::{CommonFacts, Member, Role, VaultFacts, VaultServer, VaultState, format_unseal_command};
+use crate::facts::{
+    CommonFacts, Member, Observed, Role, VaultFacts, VaultServer, VaultState, format_unseal_command,
+};
 use crate::finding::{Check, Family, Fix, Outcome, Problem, Prohibition, Rule, Severity, each_member};
 use crate::policy::Policy;
 use crate::quorum;
@@ -81,6 +83,8 @@ const KEEP_SEALED: Fix = Fix::changing_members(
                     cluster; after a recovery by hand, they can overwrite this one. Stop it, and disable its start; `quorate member \
                     add` sets its data aside, and lets it join. Unseal only a new server that has started with an empty data directory.",
 );
+const KEEP_OLD_DATA_SEALED: Fix =
+    Fix::after("start-failure", "Do not unseal it. Stop it, and replace it: see start-failure.");
 const RETIRE: Fix = Fix::changing_members(
     "Stop it. It can join again only with an empty data directory: `quorate runbook show \
                     vault-replace-member`.",
@@ -98,9 +102,16 @@ fn judge(vault: &VaultFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     if let Some(server) = vault.servers.first() {
         tally.add_evidence("seal", server.seal.kind.as_str());
     }
-    if let Some(services) = vault.find_active(facts).and_then(|(_, active)| active.seal_services.as_ref()) {
-        let services = tally.need_for_restart("whether the seal service works", services);
-        tally.add_problems(services.and_then(describe_failed_services));
+    match vault.find_active(facts).map(|(_, active)| (&active.seal_services, active.seal.is_automatic)) {
+        Some((Some(services), _)) => {
+            let services = tally.need_for_restart("whether the seal service works", services);
+            tally.add_problems(services.and_then(describe_failed_services));
+        }
+        Some((None, true)) => tally.add_gap_out_of_sight(
+            "this version does not tell whether its seal service works; a backup fails if it does not",
+            Severity::Warning,
+        ),
+        Some((None, false)) | None => {}
     }
     tally.into_outcome()
 }
@@ -159,8 +170,12 @@ fn describe_server(
 ) -> Option<Problem> {
     let seal = &server.seal;
     let is_in_recovery = facts.list_open_runs().iter().any(|run| run.is_recovery);
+    let machine = facts.machines.get(&member.name).and_then(Observed::known);
     let (message, remedy) = match server.state {
         VaultState::Active | VaultState::Standby => return None,
+        VaultState::Sealed if machine.is_some_and(|machine| machine.has_data_from_before_recovery) => {
+            ("sealed, with data from before a recovery", KEEP_OLD_DATA_SEALED)
+        }
         VaultState::Sealed if seal.is_migrating => {
             ("sealed: its settings have another seal than its data", MIGRATE)
         }
@@ -188,10 +203,7 @@ fn describe_server(
         .with_value("seal", seal.kind.as_str())
         .with_value("given", seal.progress)
         .with_value("threshold", seal.threshold)
-        .with_value(
-            "unseal",
-            format_unseal_command(&server.endpoint, server.tls_name.as_deref(), facts.workload.as_ref()),
-        );
+        .with_value("unseal", format_unseal_command(&server.endpoint, Some(server), facts.workload.as_ref()));
     Some(problem.with_remedy(remedy))
 }
 

@@ -69,7 +69,9 @@ fn judge(etcd: &EtcdFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
         let has_election =
             !matches!(counted.window, Window::SinceStart { .. }) && counted.grown.leader_changes > Some(0.0);
         for (message, pick) in EVENTS {
-            let events = pick(&counted.grown).unwrap_or(0.0);
+            let Some(events) = tally.need_published("a counter of late events", pick(&counted.grown)) else {
+                continue;
+            };
             if has_election && events <= READS_OF_ELECTION {
                 continue;
             }

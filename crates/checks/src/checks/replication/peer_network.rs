@@ -70,6 +70,10 @@ fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> O
         return Outcome::NothingToCheck("one server has no peers".into());
     }
     let tally = judge_leader_metrics(consul, facts, "round trips to the leader", |_, metrics, tally| {
+        // A new leader has sent none in the last whole interval.
+        if metrics.samples.contains_key("raft.leader.lastContact") && facts.reachable_members().count() > 1 {
+            tally.need_published("round trips to the leader", metrics.heartbeats.keys().next());
+        }
         for (peer, beats) in &metrics.heartbeats {
             let Some(peer) = facts.find_member(peer).filter(|peer| peer.reachable) else { continue };
             let values = vec![

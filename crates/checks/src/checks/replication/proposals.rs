@@ -56,14 +56,15 @@ fn judge(etcd: &EtcdFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
     let members = etcd.members_with_status(facts);
     let mut tally = each_member(members, Severity::Warning, |(_, native, _), tally| {
         let Some(metrics) = tally.need("its proposals", &native.metrics, Severity::Warning) else { return };
-        let pending = metrics.proposals_pending.unwrap_or(0.0);
+        let pending = tally.need_published("its pending proposals", metrics.proposals_pending).unwrap_or(0.0);
         most = f64::max(most, pending);
         if pending > policy.value(&PENDING_WARN) {
             let message = "{pending} writes were waiting for a majority";
             tally.add_problem(Problem::new(Severity::Warning, message).with_value("pending", pending as u64));
         }
         let Some(counted) = native.window.known() else { return };
-        let failed = counted.grown.proposals_failed.unwrap_or(0.0);
+        let failed =
+            tally.need_published("its failed proposals", counted.grown.proposals_failed).unwrap_or(0.0);
         let rate = counted.window.rate_of(failed);
         if rate > policy.value(&FAILED_WARN) {
             tally.add_problem(

@@ -33,9 +33,11 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome 
     let tally = each_member(consul.responding_members(facts), Severity::Warning, |(_, native), tally| {
         let Some(metrics) = need_raft_metrics(&native.metrics, tally) else { return };
         for thread in ["main", "fsm"] {
-            let Some(sample) = metrics.samples.get(&format!("raft.thread.{thread}.saturation")) else {
-                continue;
-            };
+            let sample = metrics.samples.get(&format!("raft.thread.{thread}.saturation"));
+            // A thread reports only when it has had work.
+            let sample =
+                if metrics.has_writes() { tally.need_published("how busy Raft is", sample) } else { sample };
+            let Some(sample) = sample else { continue };
             let busy = sample.mean * 100.0;
             let values = vec![("thread", Value::from(thread)), ("busy", Value::Percent(busy))];
             if busy > policy.value(&SATURATION_WARN) {

@@ -59,15 +59,21 @@ pub(super) const LEASES: Check = Check {
 
 fn each_metrics(etcd: &EtcdFacts, facts: &CommonFacts, judge: impl Fn(&EtcdMetrics, &mut Tally)) -> Outcome {
     let tally = each_member(etcd.responding_members(facts), Severity::Warning, |(member, _), tally| {
-        if let Some(metrics) = tally.need("its metrics", &member.metrics, Severity::Warning) {
-            judge(metrics, tally);
+        let Some(metrics) = tally.need("its metrics", &member.metrics, Severity::Warning) else { return };
+        // Facts that an early release has saved have none of them.
+        if [metrics.watchers, metrics.slow_watchers, metrics.new_leases] == [None; 3] {
+            return tally.add_gap_out_of_sight(
+                "the numbers of its watchers and leases were not read",
+                Severity::Warning,
+            );
         }
+        judge(metrics, tally);
     });
     tally.into_outcome()
 }
 
 fn judge_count(count: Option<f64>, limit: f64, message: &'static str, tally: &mut Tally) {
-    let Some(count) = count else { return };
+    let Some(count) = tally.need_published("their number", count) else { return };
     let values = vec![("count", Value::Count(count as u64)), ("limit", Value::Count(limit as u64))];
     if count > limit {
         tally.add_problem(Problem::new(Severity::Warning, message).with_values(values));

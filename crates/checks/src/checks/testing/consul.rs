@@ -154,12 +154,19 @@ fn consul_settings(n: usize) -> ConsulSettings {
 fn consul_metrics(id: &str) -> ConsulMetrics {
     let append = if id == "1" { "raft.leader.dispatchLog" } else { "raft.rpc.appendEntries.storeLogs" };
     let mut samples = vec![(append, metric_sample(1.0, 4.0)), ("raft.commitTime", metric_sample(3.0, 9.0))];
+    samples.extend(
+        ["raft.thread.main.saturation", "raft.thread.fsm.saturation"]
+            .map(|name| (name, metric_sample(0.01, 0.02))),
+    );
+    let mut heartbeats = std::collections::BTreeMap::new();
     if id == "1" {
         samples.push(("raft.leader.lastContact", metric_sample(30.0, 80.0)));
+        heartbeats.insert("2".to_owned(), metric_sample(0.5, 1.0));
     }
     ConsulMetrics {
         interval: "2026-11-24 12:00:00 +0000 UTC".into(),
         samples: samples.into_iter().map(|(name, sample)| (name.to_owned(), sample)).collect(),
+        heartbeats,
         ..ConsulMetrics::default()
     }
 }

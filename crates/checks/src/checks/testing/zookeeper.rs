@@ -129,6 +129,7 @@ fn ensemble_config(ids: &[String]) -> ZookeeperConfig {
         quorum: format!("10.0.0.{id}:2888"),
         election: format!("10.0.0.{id}:3888"),
         client: None,
+        secure_client: None,
         observer: false,
     };
     ZookeeperConfig {

@@ -28,9 +28,9 @@ pub(super) const CHECK: Check = Check {
                    --advertise-client-urls. Then remove every http:// client listener.",
             ),
             zookeeper: Fix::changing_members(
-                "Set up TLS on secureClientPort (serverCnxnFactory=…NettyServerCnxnFactory, \
+                "Unless the server.N lines have a TLS port, set up TLS on secureClientPort (serverCnxnFactory=…NettyServerCnxnFactory, \
                         ssl.keyStore.location, ssl.trustStore.location), move the clients to it, then remove \
-                        clientPort and the client addresses in the server.N lines.",
+                        clientPort and the plaintext addresses in the server.N lines.",
             ),
             consul: Fix::new(
                 "Serve the API over TLS only: ports.http = -1, ports.https = 8501, tls.https.cert_file and \

@@ -1,5 +1,6 @@
 //! Release numbers, and which members run which release.
 
+use super::releases::{SystemReleases, known_releases};
 use crate::error::{ErrorChain, ErrorContext};
 use crate::facts::{CommonFacts, EtcdFacts, Observed, VaultFacts, ZookeeperFacts};
 use crate::finding::{Severity, Subject, Tally, each_member};
@@ -82,26 +83,28 @@ pub(super) fn group_consul_servers(facts: &CommonFacts, at_worst: Severity) -> R
     group_by_release(facts.answering_servers(), |member| member.version.clone(), at_worst)
 }
 
-/// Also returns whether the servers run Vault Enterprise. OpenBao began with 2.0, and has the same numbers for
-/// other releases. Unlike Vault of that age, it does not name its edition.
-pub(super) fn group_vault_servers(vault: &VaultFacts, facts: &CommonFacts) -> (ReleaseGroups, bool) {
+/// Also returns the releases of their product, and whether that is Vault Enterprise.
+pub(super) fn group_vault_servers(
+    vault: &VaultFacts,
+    facts: &CommonFacts,
+) -> (ReleaseGroups, &'static SystemReleases, bool) {
     let is_enterprise = vault
         .servers
         .iter()
         .any(|server| server.is_enterprise == Some(true) || server.version.contains("+ent"));
-    let may_be_openbao = vault.servers.iter().any(|server| {
-        server.is_enterprise.is_none()
-            && Release::parse(&server.version).is_some_and(|release| release.major >= 2)
-    });
-    if may_be_openbao {
+    let of_openbao = vault.servers.iter().filter(|server| server.is_openbao()).count();
+    let system = if of_openbao > 0 { &known_releases().openbao } else { &known_releases().vault };
+    if (1..vault.servers.len()).contains(&of_openbao) {
         let mut tally = Tally::default();
-        tally.add_gap("this may be OpenBao, of whose releases quorate has no list", Severity::Info);
-        return (ReleaseGroups { releases: MembersByRelease::new(), tally }, false);
+        tally.add_gap(
+            "some servers run Vault and others OpenBao, whose version numbers differ",
+            Severity::Warning,
+        );
+        return (ReleaseGroups { releases: MembersByRelease::new(), tally }, system, false);
     }
-    (
-        group_by_release(facts.answering_servers(), |member| member.version.clone(), Severity::Warning),
-        is_enterprise,
-    )
+    let groups =
+        group_by_release(facts.answering_servers(), |member| member.version.clone(), Severity::Warning);
+    (groups, system, is_enterprise)
 }
 
 /// A member without a version number is a gap of this severity.

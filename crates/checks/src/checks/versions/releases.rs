@@ -21,6 +21,7 @@ pub(super) struct KnownReleases {
     pub(super) zookeeper: SystemReleases,
     pub(super) consul: SystemReleases,
     pub(super) vault: SystemReleases,
+    pub(super) openbao: SystemReleases,
 }
 
 #[derive(Deserialize)]
@@ -153,7 +154,7 @@ mod tests {
     #[test]
     fn every_bug_has_valid_ranges() {
         let known = known_releases();
-        for system in [&known.etcd, &known.zookeeper, &known.consul, &known.vault] {
+        for system in [&known.etcd, &known.zookeeper, &known.consul, &known.vault, &known.openbao] {
             assert!(system.lines.is_sorted_by_key(|line| line.line));
             assert!(
                 system.lines.iter().all(|line| line.newest.is_none_or(|newest| newest.line() == line.line))

@@ -69,8 +69,8 @@ fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcom
 }
 
 fn judge_vault(vault: &VaultFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
-    let (ReleaseGroups { releases, mut tally }, enterprise) = group_vault_servers(vault, facts);
-    report_known_bugs(&known_releases().vault, enterprise, releases, &mut tally);
+    let (ReleaseGroups { releases, mut tally }, system, enterprise) = group_vault_servers(vault, facts);
+    report_known_bugs(system, enterprise, releases, &mut tally);
     tally.into_outcome()
 }
 
@@ -278,7 +278,7 @@ mod tests {
     }
 
     #[test]
-    fn vault_is_judged_by_edition_and_openbao_is_not_taken_for_it() {
+    fn vault_is_judged_by_edition_and_openbao_by_its_own_list() {
         let with_vault = |version: &str, is_enterprise| {
             let mut sample = crate::checks::testing::vault_cluster(3);
             sample
@@ -298,7 +298,11 @@ mod tests {
         assert_problems(&CHECK, &with_vault("1.21.14+ent", Some(true)), &[]);
         assert_problems(&CHECK, &with_vault("2.0.1", Some(false)), &[Severity::Warning]);
         assert_problems(&CHECK, &with_vault("1.15.0", None), &[Severity::Warning]);
-        assert_unknown(&CHECK, &with_vault("2.0.1", None), Severity::Info);
+        assert_problems(&CHECK, &with_vault("2.7.4", None), &[]);
+        assert_unknown(&CHECK, &with_vault("2.7.4", Some(false)), Severity::Info);
+        assert_unknown(&CHECK, &with_vault("2.8.0", None), Severity::Info);
+        let of_openbao = find_evidence(&CHECK, &with_vault("2.5.1", None), "bugs");
+        assert!(format!("{of_openbao:?}").contains("sys/rotate/root"), "{of_openbao:?}");
     }
 
     #[test]

@@ -73,8 +73,8 @@ fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcom
 }
 
 fn judge_vault(vault: &VaultFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
-    let (releases, enterprise) = group_vault_servers(vault, facts);
-    report_unsupported(&known_releases().vault, enterprise, releases)
+    let (releases, system, enterprise) = group_vault_servers(vault, facts);
+    report_unsupported(system, enterprise, releases)
 }
 
 fn report_unsupported(

@@ -197,7 +197,11 @@ fn describe_takeover(evidence: &Evidence<'_>) -> Option<Harm> {
             .list_signs(&[SignKind::TakeoverBegan])
             .filter(|began| began.member == end.member && began.last <= end.last)
             .last()?;
-        Some((count_seconds(began.last, end.last), began.last, end))
+        // A standby of OpenBao logs the same end whenever it begins to serve reads.
+        let is_first = !evidence
+            .list_signs(&[SignKind::TakeoverEnded])
+            .any(|other| other.member == end.member && (began.last..end.last).contains(&other.last));
+        is_first.then(|| (count_seconds(began.last, end.last), began.last, end))
     });
     let (seconds, began, end) = takeovers
         .max_by(|a, b| a.0.total_cmp(&b.0))

@@ -22,7 +22,8 @@ pub(super) fn explain(evidence: &Evidence<'_>) -> Option<Explanation> {
                     (HarmKind::Handshakes, 0.9),
                 ])
                 .advising(
-                    "Restart and unseal the servers that have run since before the restore, one at a time.",
+                    "Restart and unseal the servers that have run since before the restore, one at a time. One whose disk is from before a \
+                     recovery stays outside: stop it, and run `quorate member replace NAME`.",
                     "Restart all servers after a restore from another cluster.",
                     "The servers log \"tls: unrecognized name\".",
                 ),

@@ -13,6 +13,10 @@ pub(super) const RAFT_KEYS: &str = "core/raft/tls";
 const SEAL_CONFIG: &str = "core/seal-config";
 /// Encrypted by the seal.
 const ROOT_KEY: &str = "core/hsm/barrier-unseal-keys";
+/// With a Shamir seal, the unseal key, encrypted with the keyring.
+const UNSEAL_KEY: &str = "core/shamir-kek";
+/// OpenBao's name for `core/master`.
+const OPENBAO_ROOT_KEY: &str = "core/root-key";
 /// It is made when a cluster first serves, and never written again.
 const WRAPPING_KEY: &str = "core/wrapping/jwtkey";
 pub(super) const LEASES: &str = "sys/expire/id/";
@@ -27,8 +31,7 @@ const HOUSEKEEPING: [&str; 14] = [
     "core/raft/autopilot/state",
     "core/keyring",
     "core/master",
-    // OpenBao's name for `core/master`.
-    "core/root-key",
+    OPENBAO_ROOT_KEY,
     "core/versions/",
     "core/seal-gen-info",
     "core/cluster/feature-flags",
@@ -91,6 +94,8 @@ impl EntryTally {
             KEYRING => self.has_keyring = true,
             SEAL_CONFIG => self.data.seal = parse_seal(value),
             ROOT_KEY => self.data.root_key_hash = Some(Sha256::digest(value)),
+            UNSEAL_KEY => self.data.unseal_key_hash = Some(Sha256::digest(value)),
+            OPENBAO_ROOT_KEY => self.data.is_of_openbao = true,
             WRAPPING_KEY => self.origin = Some(crc32c::crc32c(value)),
             _ => {}
         }

@@ -43,7 +43,8 @@ pub(super) fn limit_versions(scan: Option<&LogScan>, facts: &mut EtcdFiles) {
             let kind = "v2-requests".to_owned();
             facts.notes.push(FileNote { kind, weight: NoteSeverity::Warning, says });
         }
-        if scan.v2_requests.last > scan.newest_snapshot().map_or(0, |mark| mark.index) {
+        // Since 3.7.4, a server drops the requests that etcd 3.5 itself has written (server/etcdserver/apply/apply.go).
+        if scan.v2_requests.last_custom > scan.newest_snapshot().map_or(0, |mark| mark.index) {
             refused_by.push("3.7");
         }
     }

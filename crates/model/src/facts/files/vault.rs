@@ -54,6 +54,12 @@ pub struct VaultData {
     /// A hash of the encrypted root key. A rekey changes it.
     #[serde(skip)]
     pub root_key_hash: Option<[u8; 32]>,
+    /// A hash of the encrypted copy of the unseal key. Only a rekey changes it.
+    #[serde(skip)]
+    pub unseal_key_hash: Option<[u8; 32]>,
+    /// Whether OpenBao has written it.
+    #[serde(skip)]
+    pub is_of_openbao: bool,
     /// A hash of all but the entries that servers write by themselves.
     #[serde(skip)]
     pub fingerprint: [u8; 32],
@@ -79,6 +85,9 @@ pub struct SnapshotSeal {
     pub settings: StoredSeal,
     /// SHA-256 of the encrypted root key, hex. A rekey changes it.
     pub root_key_sha256: Option<String>,
+    /// SHA-256 of the encrypted copy of the unseal key, hex. It stays if OpenBao rotates only its root key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unseal_key_sha256: Option<String>,
 }
 
 /// Whether the present keys open a snapshot.
@@ -92,7 +101,13 @@ pub enum KeyMatch {
 
 impl SnapshotSeal {
     pub fn compare_keys(&self, present: &SnapshotSeal) -> KeyMatch {
-        if self.root_key_sha256.is_some() && self.root_key_sha256 == present.root_key_sha256 {
+        let has_same_unseal_key = !self.settings.is_automatic()
+            && self.settings == present.settings
+            && self.unseal_key_sha256.is_some()
+            && self.unseal_key_sha256 == present.unseal_key_sha256;
+        if has_same_unseal_key
+            || self.root_key_sha256.is_some() && self.root_key_sha256 == present.root_key_sha256
+        {
             KeyMatch::Same
         } else if self.settings.is_automatic() && self.settings.kind == present.settings.kind {
             KeyMatch::SameService

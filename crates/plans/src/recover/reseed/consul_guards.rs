@@ -54,9 +54,11 @@ pub(super) fn check_survivors_are_sound(chosen: &ReseedChoice<'_>) -> Result<(),
 fn check_bootstrap(chosen: &ReseedChoice<'_>, facts: &ConsulFacts) -> Result<(), Refusal> {
     let gossip = || facts.members.iter().filter_map(|native| native.gossip.known()).flatten();
     let was_alone = |member: &Member| gossip().any(|server| server.id == member.id && server.bootstrap);
-    let mut alone = chosen.joiners.iter().chain(&chosen.retired).filter(|(member, site)| {
-        site.consul.setup.as_ref().map_or_else(|| was_alone(member), |setup| setup.bootstraps_alone)
-    });
+    let mut alone = chosen
+        .joiners
+        .iter()
+        .chain(&chosen.retired)
+        .filter(|(member, site)| site.bootstraps_alone().unwrap_or_else(|| was_alone(member)));
     // With a backup, one may make the cluster that the others join.
     let first = if chosen.situation.files_backup.is_some() || chosen.is_rebuilt {
         alone.nth(1)

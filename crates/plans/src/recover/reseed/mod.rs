@@ -44,7 +44,7 @@ pub(super) use zookeeper_guards::RecordLimits;
 
 use super::classify::LeftMembers;
 use super::copy_table::UsedData;
-use super::destination::Destination;
+use super::destination::{Destination, PlaceChange};
 use super::expected_loss::{LeftVoters, describe_loss_with_backup, have_every_write};
 use super::lost_members::describe_unusable_hosts;
 use super::planner::Draft;
@@ -57,6 +57,7 @@ use crate::plan::refusal::Refusal;
 use crate::plan::{DataLoss, MemberOutcome, MemberPlan, Plan};
 use crate::profile::{Consensus, JoinMethod};
 use crate::site::Site;
+use crate::site::startable::find_unread_lists;
 use alone::StoppedSurvivor;
 use choose::choose_members;
 pub use listed_ids::adopt_listed_ids;
@@ -152,6 +153,11 @@ impl ReseedChoice<'_> {
     fn add_hazards(&self, plan: &mut Plan) {
         plan.open_hazards.extend(self.list_hazards_of_copy(&plan.steps));
         plan.open_hazards.extend(self.find_unknown_members());
+        let is_new =
+            |name| self.destination.find_place(name).is_none_or(|place| place.change == PlaceChange::New);
+        let joiners = self.joiners.iter().map(|(member, site)| (member.name.as_str(), *site));
+        plan.open_hazards
+            .extend(find_unread_lists(joiners.filter(|(name, _)| self.voters > 1 && is_new(name))));
         liveness::judge_unread_probes(self.situation, plan);
     }
 

@@ -370,6 +370,26 @@ mod tests {
         Some(config.with_servers(&[&config.find_line("2")?]))
     }
 
+    proptest::proptest! {
+        #[test]
+        fn settings_and_comments_that_are_written_back_stay_in_order(
+            settings in proptest::collection::vec("[#!]? ?(ssl\\.|serverCnxn|x|é)[a-z.]{0,4}(=|: | )[a-z:;=# é]{0,6}", 0..8),
+            place in 0..8_usize,
+            end in "\n|\r\n",
+        ) {
+            use crate::format::java::properties::{decode_properties, parse_properties};
+            let mut lines = settings.clone();
+            lines.insert(place.min(lines.len()), "server.2=b:1:2;2181;2281;later".into());
+            let written = lone(&lines.join(&end), None).expect("server 2 is listed");
+            let own = ["standaloneEnabled=false", "reconfigEnabled=true", "server.2=b:1:2;2181;2281;later"];
+            let expected = settings.iter().map(String::as_str).chain(own).collect::<Vec<_>>().join("\n");
+            let read = decode_properties(written.as_bytes());
+            assert_eq!(Vec::from_iter(parse_properties(&read)), Vec::from_iter(parse_properties(&expected)));
+            let list_comments = |text: &str| Vec::from_iter(text.lines().filter(|line| line.starts_with(['#', '!'])).map(str::to_owned));
+            assert_eq!(list_comments(&written), list_comments(&expected));
+        }
+    }
+
     #[test]
     fn everything_but_the_list_is_kept() {
         let list = "server.1=a:1:2\nserver.2 = b:1:2;3\nserver.22=c:1:2\n";

@@ -229,6 +229,7 @@ fn sample_site(name: &str) -> Site {
         },
         running: Observed::Known(name == "n1"),
         timed_out: None,
+        container_bootstraps_alone: None,
         login_refusal: None,
         about_to_start_s: None,
         locked_by: None,

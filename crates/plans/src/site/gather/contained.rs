@@ -59,6 +59,7 @@ pub async fn declare_containers(
         member.host = Some(HostSpec::Container(one.name.clone()));
         member.service =
             Some(ServiceManager::Container(MemberContainer { name: one.name.clone(), stop, start }));
+        member.bootstraps_alone = platform.bootstraps_alone(&one.name);
         let (data, log) = (dirs.next(), dirs.next());
         member.data_dir = member.data_dir.take().or(data);
         member.wal_dir = member.wal_dir.take().or(log);
@@ -99,6 +100,7 @@ pub(super) async fn inspect_volumes(
     reading: FileReading<'_>,
 ) {
     let deadline = Deadline::after(HOST_TIMEOUT);
+    site.container_bootstraps_alone = member.bootstraps_alone;
     let dirs: Vec<PathBuf> = std::iter::once(site.data_dir.clone()).chain(member.wal_dir.clone()).collect();
     for dir in dirs {
         match find_volume_owner(host, &dir, deadline).await {
@@ -165,7 +167,9 @@ async fn inspect_files(site: &mut Site, member: &DeclaredMember, host: &VolumeHo
     site.identity = installed::read_identity(site, host, deadline).await;
     if site.backend.profile().files.log == LogFormat::RaftStore {
         raft::inspect_raft(site, member, host, deadline).await;
-        site.program = find_version(host, &[site.backend.profile().program], "version").await;
+        let profile = site.backend.profile();
+        let programs: Vec<&str> = std::iter::once(profile.program).chain(profile.fork_program).collect();
+        site.program = find_version(host, &programs, "version").await;
     }
 }
 

@@ -48,6 +48,7 @@ const SAMPLES: &[&str] = &[
     "raft.boltdb.storeLogs",
     "raft.boltdb.writeCapacity",
     "raft.commitTime",
+    "raft.fsm.apply",
     "raft.leader.dispatchLog",
     "raft.leader.lastContact",
     "raft.rpc.appendEntries.storeLogs",
@@ -80,7 +81,7 @@ pub(crate) struct MetricsPage<'a> {
     pub(crate) gauges: Vec<Gauge<'a>>,
     #[serde(borrow, default)]
     pub(crate) counters: Vec<Sample<'a>>,
-    #[serde(borrow, default)]
+    #[serde(borrow)]
     pub(crate) samples: Vec<Sample<'a>>,
 }
 
@@ -99,15 +100,14 @@ pub(crate) struct Gauge<'a> {
 pub(crate) struct Sample<'a> {
     #[serde(borrow)]
     pub(crate) name: Cow<'a, str>,
-    #[serde(default)]
     pub(crate) count: u64,
     #[serde(default, deserialize_with = "super::number")]
     pub(crate) sum: Option<f64>,
     #[serde(default, deserialize_with = "super::number")]
     min: Option<f64>,
-    #[serde(default, deserialize_with = "super::number")]
+    #[serde(deserialize_with = "super::number")]
     max: Option<f64>,
-    #[serde(default, deserialize_with = "super::number")]
+    #[serde(deserialize_with = "super::number")]
     mean: Option<f64>,
     #[serde(borrow, default)]
     pub(crate) labels: BTreeMap<Cow<'a, str>, Cow<'a, str>>,
@@ -239,7 +239,7 @@ mod tests {
         "Points":[],
         "Counters":[{"Name":"consul.raft.state.candidate","Count":2,"Rate":0.2,"Sum":2,"Min":1,"Max":1,"Mean":1,"Stddev":0,"Labels":{}}],
         "Samples":[{"Name":"consul.raft.rpc.appendEntries.storeLogs","Count":3,"Rate":1,"Sum":6,"Min":1,"Max":3,"Mean":2,"Stddev":1,"Labels":{}},
-            {"Name":"consul.raft.replication.heartbeat.a","Count":3,"Mean":9,"Labels":{}},
+            {"Name":"consul.raft.replication.heartbeat.a","Count":3,"Mean":9,"Max":9,"Labels":{}},
             {"Name":"consul.raft.replication.heartbeat","Count":3,"Mean":0.5,"Max":1,"Labels":{"peer_id":"a"}}]}"#;
 
     #[test]

@@ -42,16 +42,16 @@ struct DebugConfig {
     acl_down_policy: Option<String>,
     #[serde(rename = "AllowWriteHTTPFrom")]
     allow_write_http_from: Option<Vec<String>>,
-    bootstrap: bool,
+    bootstrap: Option<bool>,
     bootstrap_expect: u64,
     consul_raft_heartbeat_timeout: Option<String>,
     consul_raft_leader_lease_timeout: Option<String>,
     data_dir: String,
-    dev_mode: bool,
+    dev_mode: Option<bool>,
     disable_remote_exec: bool,
     enable_debug: bool,
     enable_local_script_checks: bool,
-    enable_remote_script_checks: bool,
+    enable_remote_script_checks: Option<bool>,
     encrypt_verify_incoming: Option<bool>,
     encrypt_verify_outgoing: Option<bool>,
     #[serde(rename = "GRPCAddrs")]
@@ -62,7 +62,7 @@ struct DebugConfig {
     http_addrs: Option<Vec<String>>,
     #[serde(rename = "HTTPSAddrs")]
     https_addrs: Option<Vec<String>>,
-    leave_on_term: bool,
+    leave_on_term: Option<bool>,
     raft_log_store_config: Option<LogStoreConfig>,
     raft_snapshot_threshold: Option<u64>,
     read_replica: bool,
@@ -153,6 +153,10 @@ impl Agent {
         let Some(state) = self.find_stat("raft", "state") else {
             return Observed::unknown("its answer has no Stats.raft");
         };
+        let needed = ["term", "last_log_index", "commit_index", "applied_index"];
+        if let Some(name) = needed.into_iter().find(|name| self.find_stat("raft", name).is_none()) {
+            return Observed::unknown(format!("its answer has no Stats.raft.{name}"));
+        }
         let number =
             |name| self.find_stat("raft", name).and_then(|text| text.parse().ok()).unwrap_or_default();
         Observed::Known(RaftStats {
@@ -189,6 +193,17 @@ impl Agent {
         parse_stats_configuration(self.find_stat("raft", "latest_configuration")?)
     }
 
+    /// Unknown without a switch that every version has, and that is dangerous if it is on.
+    pub(super) fn observe_settings(&self) -> Observed<ConsulSettings> {
+        let debug = &self.debug_config;
+        let switches =
+            [debug.bootstrap, debug.dev_mode, debug.enable_remote_script_checks, debug.leave_on_term];
+        Observed::from_option(
+            (!switches.contains(&None)).then(|| self.settings()),
+            "its DebugConfig has another form than quorate knows",
+        )
+    }
+
     pub(super) fn settings(&self) -> ConsulSettings {
         let debug = &self.debug_config;
         let rpc = debug.tls.as_ref().and_then(|tls| tls.internal_rpc).unwrap_or_default();
@@ -201,9 +216,9 @@ impl Agent {
         ConsulSettings {
             datacenter: self.config.datacenter.clone(),
             enterprise: self.find_stat("build", "version_metadata").is_some_and(|text| text.contains("ent")),
-            bootstrap: debug.bootstrap,
+            bootstrap: debug.bootstrap == Some(true),
             bootstrap_expect: debug.bootstrap_expect,
-            dev_mode: debug.dev_mode,
+            dev_mode: debug.dev_mode == Some(true),
             data_dir: debug.data_dir.clone(),
             read_replica: debug.read_replica,
             heartbeat_ms: debug.consul_raft_heartbeat_timeout.as_deref().and_then(parse_go_duration_ms),
@@ -239,13 +254,13 @@ impl Agent {
                 .and_then(|r| r.default.clone())
                 .or_else(|| debug.acl_default_policy.clone()),
             acl_down_policy: resolver.and_then(|r| r.down.clone()).or_else(|| debug.acl_down_policy.clone()),
-            remote_script_checks: debug.enable_remote_script_checks,
+            remote_script_checks: debug.enable_remote_script_checks == Some(true),
             local_script_checks: debug.enable_local_script_checks,
             remote_exec_disabled: debug.disable_remote_exec,
             allow_write_http_from: debug.allow_write_http_from.clone().unwrap_or_default(),
             enable_debug: debug.enable_debug,
             ui: debug.ui_config.as_ref().is_some_and(|ui| ui.enabled),
-            leave_on_terminate: debug.leave_on_term,
+            leave_on_terminate: debug.leave_on_term == Some(true),
             http: to_sockets(debug.http_addrs.as_deref()),
             https: to_sockets(debug.https_addrs.as_deref()),
             grpc: to_sockets(debug.grpc_addrs.as_deref()),

@@ -10,6 +10,7 @@ use crate::format::base64::{decode_base64, encode_base64};
 use crate::format::consul::classify_lifetime;
 use crate::format::keys::{KeyContent, KeyState};
 use crate::transport::Deadline;
+use crate::transport::http::HttpResponse;
 use async_trait::async_trait;
 use percent_encoding::{NON_ALPHANUMERIC, percent_encode};
 use serde::Deserialize;
@@ -76,6 +77,37 @@ fn name_endpoint(key: &[u8]) -> String {
     format!("kv/{}", percent_encode(key, NON_ALPHANUMERIC))
 }
 
+/// The endpoint of single keys cleans its path, and would read or write `a/b` for `a//b` (agent/kvs_endpoint.go).
+fn name_exact_endpoint(key: &[u8]) -> Result<String, Trouble> {
+    let inner = key.strip_prefix(b"/").unwrap_or(key);
+    let mut parts = inner.strip_suffix(b"/").unwrap_or(inner).split(|byte| *byte == b'/');
+    if parts.any(|part| matches!(part, b"" | b"." | b"..")) {
+        return Err(refuse_name(key, "only a transaction can name it, and Consul refuses that"));
+    }
+    Ok(name_endpoint(key))
+}
+
+fn refuse_name(key: &[u8], why: &str) -> Trouble {
+    let key = String::from_utf8_lossy(key);
+    let detail = format!("the key {key:?} is out of reach: {why}. Select the others with --prefix or --key");
+    Trouble::new(TroubleKind::PermissionDenied, detail)
+}
+
+/// Since 1.22, Consul refuses some names, such as one that begins with a slash. An older server can have stored them.
+fn has_invalid_name(answer: &HttpResponse) -> bool {
+    answer.status >= 400 && String::from_utf8_lossy(&answer.body).contains("invalid key name")
+}
+
+fn require_valid_name(key: &[u8], answer: HttpResponse) -> Result<HttpResponse, Trouble> {
+    if has_invalid_name(&answer) {
+        return Err(refuse_name(
+            key,
+            "Consul accepts that name only with `disable_kv_key_validation = true`",
+        ));
+    }
+    require_success(answer)
+}
+
 /// An index of 0 requires that the key does not exist.
 fn encode_write(write: &KeyWrite<'_>) -> Option<Value> {
     let (key, index) = (std::str::from_utf8(write.key).ok()?, write.expected.unwrap_or(0));
@@ -88,7 +120,7 @@ fn encode_write(write: &KeyWrite<'_>) -> Option<Value> {
 }
 
 impl ConsulKeyStore {
-    /// `None` if it is too large.
+    /// `None` if it is too large, or has a name that transactions refuse.
     async fn transact(
         &self,
         operations: Vec<Value>,
@@ -102,6 +134,7 @@ impl ConsulKeyStore {
         let answer = match answer.status {
             TOO_LARGE => return Ok(None),
             CONFLICT => answer,
+            _ if has_invalid_name(&answer) => return Ok(None),
             _ => require_success(answer)?,
         };
         parse_json(&answer.body, "the transaction").map(Some)
@@ -123,16 +156,16 @@ impl ConsulKeyStore {
     }
 
     async fn read_alone(&self, key: &[u8], deadline: Deadline) -> Result<LiveKey, Trouble> {
-        let answer = self.0.api().get(&format!("{}?consistent", name_endpoint(key)), deadline).await?;
+        let answer = self.0.api().get(&format!("{}?consistent", name_exact_endpoint(key)?), deadline).await?;
         if is_missing_key(&answer) {
             return Ok(LiveKey::Absent);
         }
-        let [entry]: [Entry; 1] = parse_json(&require_success(answer)?.body, "the key")?;
+        let [entry]: [Entry; 1] = parse_json(&require_valid_name(key, answer)?.body, "the key")?;
         entry.decode()
     }
 
     async fn write_alone(&self, write: &KeyWrite<'_>, deadline: Deadline) -> Result<WriteOutcome, Trouble> {
-        let path = format!("{}?cas={}", name_endpoint(write.key), write.expected.unwrap_or(0));
+        let path = format!("{}?cas={}", name_exact_endpoint(write.key)?, write.expected.unwrap_or(0));
         let answer = match write.content {
             Some(content) => {
                 self.0.api().put(&format!("{path}&flags={}", content.flags), &content.value, deadline).await?
@@ -142,7 +175,7 @@ impl ConsulKeyStore {
         if answer.status == TOO_LARGE {
             return Ok(WriteOutcome::TooLarge);
         }
-        let is_written = parse_json(&require_success(answer)?.body, "the write")?;
+        let is_written = parse_json(&require_valid_name(write.key, answer)?.body, "the write")?;
         Ok(if is_written { WriteOutcome::Written(None) } else { WriteOutcome::Conflict(Some(0)) })
     }
 }
@@ -203,6 +236,10 @@ impl KeyStore for ConsulKeyStore {
                 continue;
             }
             for name in parse_json::<Vec<String>>(&require_success(answer)?.body, "the keys")? {
+                // One name that the server refuses would fail the whole listing.
+                if name.starts_with(['/', ' ']) || name.ends_with(' ') || name.contains("..") {
+                    continue;
+                }
                 match name.ends_with('/') && name != directory {
                     true => directories.push(name),
                     false => names.push(name),
@@ -241,5 +278,20 @@ impl KeyStore for ConsulKeyStore {
             }
             Some(error) => WriteOutcome::Refused(error.what),
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::name_exact_endpoint;
+
+    #[test]
+    fn a_key_whose_path_the_server_would_clean_is_not_taken_for_another() {
+        for key in ["a", "a/b/", "/a", "a..b/.c"] {
+            assert!(name_exact_endpoint(key.as_bytes()).is_ok(), "{key}");
+        }
+        for key in ["a//b", "a/../b", "./a", "a/.", "//a"] {
+            assert!(name_exact_endpoint(key.as_bytes()).is_err(), "{key}");
+        }
     }
 }

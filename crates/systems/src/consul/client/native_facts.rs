@@ -48,7 +48,7 @@ fn to_consul_member(status: &MemberStatus, responses: &Responses) -> ConsulMembe
         name: agent.map(|agent| agent.config.node_name.clone()).unwrap_or_default(),
         endpoint: url,
         applied_index: raft.map(|raft| raft.applied_index),
-        settings: Observed::from_option(agent.map(Agent::settings), why),
+        settings: agent.map_or_else(|| Observed::unknown(why), Agent::observe_settings),
         raft,
         peers_json: local.peers_json,
         here: local.disk,

@@ -152,6 +152,14 @@ impl Platform for DockerCluster {
             .unwrap_or_default()
     }
 
+    fn bootstraps_alone(&self, container: &str) -> Option<bool> {
+        self.list_members()
+            .iter()
+            .find(|member| member.container.name() == container)?
+            .server
+            .bootstraps_alone
+    }
+
     fn find_variables(&self, container: &str) -> Option<BTreeMap<String, String>> {
         self.list_members()
             .iter()

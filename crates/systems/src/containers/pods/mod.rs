@@ -188,6 +188,10 @@ impl Platform for StatefulSetPods {
             .unwrap_or_default()
     }
 
+    fn bootstraps_alone(&self, container: &str) -> Option<bool> {
+        self.list_pods().iter().find(|pod| pod.name == container)?.server.bootstraps_alone
+    }
+
     fn find_variables(&self, container: &str) -> Option<BTreeMap<String, String>> {
         let variables = self.list_pods().iter().find(|pod| pod.name == container)?.server.variables.clone();
         variables.filter(|_| self.referenced.unread.is_empty())

@@ -64,6 +64,7 @@ pub(super) fn make_owned_pod(set: &WithJson<StatefulSet>, name: &str) -> Value {
     let mut pod = make_pod(set, ordinal.parse().unwrap_or_default());
     pod["spec"]["hostname"] = name.into();
     let metadata = &mut pod["metadata"];
+    metadata["finalizers"] = set.json()["spec"]["template"]["metadata"]["finalizers"].clone();
     metadata["labels"]["statefulset.kubernetes.io/pod-name"] = name.into();
     metadata["labels"]["apps.kubernetes.io/pod-index"] = ordinal.into();
     metadata["labels"]["controller-revision-hash"] = json!(set.status().update_revision);
@@ -84,8 +85,9 @@ pub(super) fn make_claims(
         let selected = set.spec().selector.match_labels.iter().flatten();
         let labels: BTreeMap<&String, &String> = template.labels().iter().chain(selected).collect();
         let name = format!("{}-{pod}", template.name());
+        let own = &template.metadata;
         let metadata =
-            json!({ "name": name, "labels": labels, "annotations": template.metadata.annotations });
+            json!({ "name": name, "labels": labels, "annotations": own.annotations, "finalizers": own.finalizers });
         WithJson::parse(json!({ "metadata": metadata, "spec": json["spec"] }))
     });
     claims.collect()

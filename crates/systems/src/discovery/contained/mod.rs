@@ -69,6 +69,8 @@ pub struct ContainedServer {
     pub peers: BTreeSet<String>,
     /// The `ETCD_` variables, if the container runs etcd itself and no script.
     pub variables: Option<BTreeMap<String, String>>,
+    /// Whether a server of Consul or Vault makes a cluster of its own if it has no data. `None` if its settings do not tell.
+    pub bootstraps_alone: Option<bool>,
 }
 
 /// One container, read for one system.

@@ -27,6 +27,20 @@ fn read(spec: &ContainerSpec) -> (ContainedServer, ServerLogin) {
 }
 
 #[test]
+fn settings_that_make_a_cluster_without_data_are_seen() {
+    let storage = r#"storage "raft" { path = "/data" }"#;
+    let initialize = format!("{storage}\ninitialize \"first\" {{}}");
+    for (settings, expected) in [("", None), (storage, Some(false)), (&initialize, Some(true))] {
+        let openbao = container("openbao/openbao:2.7", &["server"], &[("BAO_LOCAL_CONFIG", settings)]);
+        assert_eq!(read(&openbao).0.bootstraps_alone, expected, "{settings}");
+    }
+    for (option, expected) in [("-bootstrap-expect=3", None), ("-bootstrap-expect=1", Some(true))] {
+        let consul = container("hashicorp/consul:2.1", &["agent", "-server", option], &[]);
+        assert_eq!(read(&consul).0.bootstraps_alone, expected, "{option}");
+    }
+}
+
+#[test]
 fn clients_and_helpers_are_no_servers() {
     for (image, argv) in [
         ("bitnami/etcd:3.5", &["sleep", "infinity"][..]),

@@ -13,6 +13,7 @@ use crate::transport::http::{HttpClient, HttpResponse, HttpStream};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use std::time::Duration;
 
 const TOKEN_HEADER: &str = "X-Vault-Token";
 /// Longest part of an error response that is shown.
@@ -83,7 +84,19 @@ impl ServerApi {
         parse_answer(&require_success(self.get_open(path, deadline).await?)?.body, path, "Vault")
     }
 
-    /// No status is an error. A request that was forbidden has had no effect.
+    /// OpenBao refuses an unknown token with the same words as a missing right. Every valid token may read this page.
+    async fn require_known_token(&self, deadline: Deadline) -> Result<(), Trouble> {
+        let Some(last) = self.tokens.len().checked_sub(1) else { return Ok(()) };
+        let url = self.format_url("sys/internal/ui/mounts");
+        match self.http.get_with_header(&url, self.find_header(last), deadline).await {
+            Ok(answer) if answer.status == 403 && list_errors(&answer).is_some() => {
+                Err(refuse_unknown_token())
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Only an unknown token is an error, and no other status. A request that was forbidden has had no effect.
     async fn send(
         &self,
         method: Method,
@@ -97,13 +110,17 @@ impl ServerApi {
             Method::Delete => self.http.delete(&url, header, deadline).await,
             Method::Put => self.http.put(&url, body, header, deadline).await,
         };
-        match (send(self.find_header(0)).await?, self.find_header(1)) {
-            (refused, second @ Some(_)) if refused.status == 403 => send(second).await,
-            (answer, _) => Ok(answer),
+        let answer = match (send(self.find_header(0)).await?, self.find_header(1)) {
+            (refused, second @ Some(_)) if refused.status == 403 => send(second).await?,
+            (answer, _) => answer,
+        };
+        if answer.status == 403 {
+            self.require_known_token(deadline).await?;
         }
+        Ok(answer)
     }
 
-    /// No status is an error.
+    /// Only an unknown token is an error.
     pub(super) async fn get(&self, path: &str, deadline: Deadline) -> Result<HttpResponse, Trouble> {
         self.send(Method::Get, path, b"", deadline).await
     }
@@ -130,15 +147,19 @@ impl ServerApi {
         require_success(self.send(Method::Delete, path, b"", deadline).await?).map(drop)
     }
 
-    /// No status is an error.
-    pub(super) async fn open_stream(&self, path: &str) -> Result<HttpStream, Trouble> {
+    /// Only an unknown token is an error. `patience` limits the request that tells it.
+    pub(super) async fn open_stream(&self, path: &str, patience: Duration) -> Result<HttpStream, Trouble> {
         let url = self.format_url(path);
-        match (self.http.open_stream(&url, self.find_header(0)).await?, self.find_header(1)) {
+        let answer = match (self.http.open_stream(&url, self.find_header(0)).await?, self.find_header(1)) {
             (refused, second @ Some(_)) if refused.status() == 403 => {
-                self.http.open_stream(&url, second).await
+                self.http.open_stream(&url, second).await?
             }
-            (answer, _) => Ok(answer),
+            (answer, _) => answer,
+        };
+        if answer.status() == 403 {
+            self.require_known_token(Deadline::after(patience)).await?;
         }
+        Ok(answer)
     }
 }
 
@@ -178,11 +199,7 @@ pub(super) fn require_success(answer: HttpResponse) -> Result<HttpResponse, Trou
         400 if text.contains(GO_TLS_REQUIRED) => {
             (TroubleKind::PlaintextOnTls, "the port speaks TLS: use https://".to_owned())
         }
-        403 if text.contains("invalid token") => {
-            let why =
-                Reason::new(ReasonKind::UnknownToken, "the token is unknown or has expired (invalid token)");
-            return Err(Trouble::new(TroubleKind::Unauthenticated, why));
-        }
+        403 if text.contains("invalid token") => return Err(refuse_unknown_token()),
         401 | 403 if errors.is_some() => (TroubleKind::PermissionDenied, "permission denied".to_owned()),
         status if errors.is_none() => {
             (TroubleKind::WrongService, format!("HTTP status {status} from a proxy or another service"))
@@ -191,6 +208,11 @@ pub(super) fn require_success(answer: HttpResponse) -> Result<HttpResponse, Trou
         _ => (TroubleKind::ServerError, message),
     };
     Err(Trouble::new(kind, detail))
+}
+
+fn refuse_unknown_token() -> Trouble {
+    let why = Reason::new(ReasonKind::UnknownToken, "the token is unknown or has expired (invalid token)");
+    Trouble::new(TroubleKind::Unauthenticated, why)
 }
 
 pub(super) fn is_token_refusal(trouble: &Trouble) -> bool {

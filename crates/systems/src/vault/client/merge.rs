@@ -273,13 +273,21 @@ impl MemberMerger<'_> {
                 }
                 None => matches!(server.state, VaultState::Standby | VaultState::Sealed),
             };
-            if members.iter().any(could_be) {
-                return None;
-            }
             let mut declared = self.vault.connection.target.members.iter();
             let declared = declared.find(|(_, member)| {
                 member.endpoint.as_ref().is_some_and(|url| parse_address(url).as_ref() == Ok(&answer.address))
             });
+            // A removed server of OpenBao goes on as a standby, and looks like the others.
+            let url = answer.address.url();
+            let is_elsewhere = |member: &Member| {
+                member.reachable
+                    && member.endpoint.as_ref() != Some(&url)
+                    && declared.is_some_and(|(name, _)| *name != member.name)
+            };
+            let is_former = server.state == VaultState::Standby && members.iter().all(is_elsewhere);
+            if !is_former && members.iter().any(could_be) {
+                return None;
+            }
             let listed = ListedMember {
                 name: declared.map_or_else(|| answer.address.authority(), |(name, _)| name.clone()),
                 ..ListedMember::default()

@@ -1,4 +1,4 @@
-//! Vault servers. Tested with 2.0; for older versions and OpenBao, the code follows their sources.
+//! Servers of Vault and OpenBao. For Vault before 1.19, the code follows its source.
 
 mod connect;
 mod discover;

@@ -70,7 +70,7 @@ impl Snapshots for Vault {
 
 /// The server reads all its data once before it answers. Meanwhile it must answer other requests.
 async fn open_while_alive(api: &ServerApi, idle: Duration) -> Result<HttpStream, Trouble> {
-    let mut request = pin!(api.open_stream(SNAPSHOT));
+    let mut request = pin!(api.open_stream(SNAPSHOT, idle));
     loop {
         tokio::select! {
             answer = &mut request => return answer,

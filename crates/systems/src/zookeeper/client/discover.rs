@@ -199,13 +199,13 @@ fn declared_addresses(zookeeper: &Zookeeper, server: &ServerResponse) -> Vec<(Ad
         .collect()
 }
 
-/// Client addresses in a server's member list. With TLS, the list lacks them.
+/// Client addresses in a server's member list. Before 3.10, it has none for TLS.
 fn listed_client_addresses(server: &ServerResponse) -> Vec<(Address, EndpointOrigin)> {
     let Observed::Known(list) = super::response::own_member_list(server) else { return Vec::new() };
-    let clients = list.servers.values().filter_map(|entry| entry.client.as_ref());
+    let clients = list.servers.values().filter_map(|entry| entry.find_client(server.address.tls));
     clients
-        .filter_map(|client| four_letter::parse_server_address(client, false).ok())
-        .filter(|address| !server.address.tls && !address.is_unspecified())
+        .filter_map(|client| four_letter::parse_server_address(client, server.address.tls).ok())
+        .filter(|address| !address.is_unspecified())
         .map(|address| (address, EndpointOrigin::Discovered))
         .collect()
 }
@@ -217,7 +217,8 @@ const NAME_LOOKUP_TIMEOUT: Duration = Duration::from_millis(300);
 async fn resolve_hosts(dialer: &Dialer, servers: &[ServerResponse], deadline: Deadline) -> ResolvedHosts {
     let lists = servers.iter().filter_map(|server| super::response::own_member_list(server).known().copied());
     let entries = lists.flat_map(|list| list.servers.values());
-    let listed = entries.flat_map(|entry| [Some(&entry.quorum), entry.client.as_ref()]);
+    let listed =
+        entries.flat_map(|entry| [Some(&entry.quorum), entry.client.as_ref(), entry.secure_client.as_ref()]);
     let listed = listed.flatten().filter_map(|address| Some(address.rsplit_once(':')?.0.to_owned()));
     let hosts: BTreeSet<String> =
         listed.chain(servers.iter().map(|server| server.address.host.clone())).collect();

@@ -44,7 +44,10 @@ fn guess_addresses(list: &ZookeeperConfig, own_id: &str, given: &Address) -> Vec
         Some(Address { host: Address::parse(&server.quorum, false, 0).ok()?.host, ..given.clone() })
     };
     let all: Vec<Address> = list.servers.values().filter_map(guess).collect();
-    let others = list.servers.iter().filter(|(id, server)| *id != own_id && server.client.is_none());
+    let others = list
+        .servers
+        .iter()
+        .filter(|(id, server)| *id != own_id && server.client.is_none() && server.secure_client.is_none());
     others
         .filter_map(|(_, server)| guess(server))
         .filter(|address| !address.is_loopback() && !address.is_unspecified() && address != given)

@@ -93,7 +93,8 @@ pub(super) fn listed_at_address(
 ) -> Option<String> {
     let address = &response.address;
     let has_address = |client: &String| hosts.is_same_address(client, &address.authority());
-    let mut at_address = list.servers.iter().filter(|(_, s)| s.client.as_ref().is_some_and(has_address));
+    let mut at_address =
+        list.servers.iter().filter(|(_, s)| s.client.iter().chain(&s.secure_client).any(has_address));
     if let Some((id, _)) = at_address.next() {
         return at_address.next().is_none().then(|| id.clone());
     }

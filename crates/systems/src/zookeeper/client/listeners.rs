@@ -81,8 +81,20 @@ fn find_other_port(response: &ServerResponse) -> Option<Address> {
     let tls = !response.address.tls;
     let key = if tls { "secureClientPort" } else { "clientPort" };
     let settings = [&response.admin.running, &response.conf, &response.local.file];
-    let port = settings.iter().find_map(|map| map.known()?.get(key)?.parse::<u16>().ok())?;
-    (port > 0 && port != response.address.port).then(|| Address { tls, port, ..response.address.clone() })
+    let configured = settings.iter().find_map(|map| map.known()?.get(key)?.parse::<u16>().ok());
+    let is_other = |port: &u16| *port > 0 && *port != response.address.port;
+    let port = configured.filter(is_other).or_else(|| find_listed_port(response).filter(is_other))?;
+    Some(Address { tls, port, ..response.address.clone() })
+}
+
+/// Since 3.10, a server's line can have both ports, and `conf` then tells only one of them.
+fn find_listed_port(response: &ServerResponse) -> Option<u16> {
+    let own = &response.address;
+    let pairs = super::response::own_member_list(response).known()?.servers.values().filter_map(|line| {
+        let parse = |tls| Address::parse(line.find_client(tls)?, tls, 0).ok();
+        Some((parse(own.tls).filter(|listed| listed.port == own.port)?, parse(!own.tls)?))
+    });
+    pairs.min_by_key(|(listed, _)| listed.host != own.host).map(|(_, other)| other.port)
 }
 
 /// A server answers the word only to clients that it accepts.

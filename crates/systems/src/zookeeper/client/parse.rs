@@ -206,6 +206,10 @@ pub(super) fn normalize_metric_name(name: &str) -> Option<String> {
         };
         return Some(format!("{stem}_{kind}"));
     }
+    // The Prometheus client of 3.10 ends each counter like this.
+    if let Some(counter) = name.strip_suffix("_total") {
+        return Some(counter.to_owned());
+    }
     if let Some(stem) = name.strip_suffix("_count").filter(|_| !COUNTERS_NAMED_COUNT.contains(&name)) {
         return Some(format!("{stem}_cnt"));
     }
@@ -277,12 +281,10 @@ pub(super) fn require_member_list(list: Option<ZookeeperConfig>, absent: &str) -
     }
 }
 
-/// `HOST:QUORUM:ELECTION[:ROLE][|HOST:QUORUM:ELECTION…][;[HOST:]CLIENT]`. Of several addresses the first is kept.
+/// `HOST:QUORUM:ELECTION[:ROLE][|HOST:QUORUM:ELECTION…][;[HOST:]CLIENT[;[HOST:]TLS]]`. Of several addresses the first is kept.
 fn parse_server(text: &str) -> Option<ZookeeperServer> {
-    let (peers, client) = match text.split_once(';') {
-        Some((peers, client)) => (peers, Some(client.split(';').next().unwrap_or(client))),
-        None => (text, None),
-    };
+    let mut parts = text.split(';');
+    let peers = parts.next()?;
     let first = peers.split('|').next()?;
     let observer = peers.ends_with(":observer");
     let first = first.trim_end_matches(":participant").trim_end_matches(":observer");
@@ -291,7 +293,7 @@ fn parse_server(text: &str) -> Option<ZookeeperServer> {
     let port = |text: &str| text.parse::<u16>().ok();
     let quorum = port(quorum)?;
     let election = port(election)?;
-    let client = client.and_then(|client| {
+    let mut clients = parts.map(|client| {
         let (address, number) = client.rsplit_once(':').unwrap_or(("0.0.0.0", client));
         // If it listens on every interface, clients connect to the host.
         let everywhere = matches!(address, "0.0.0.0" | "[::]" | "[0:0:0:0:0:0:0:0]" | "");
@@ -300,7 +302,8 @@ fn parse_server(text: &str) -> Option<ZookeeperServer> {
     Some(ZookeeperServer {
         quorum: format!("{host}:{quorum}"),
         election: format!("{host}:{election}"),
-        client,
+        client: clients.next().flatten(),
+        secure_client: clients.next().flatten(),
         observer,
     })
 }
@@ -379,6 +382,7 @@ pub(super) fn parse_voting_view(map: &serde_json::Map<String, serde_json::Value>
                 quorum: first(server, "server_addresses")?,
                 election: first(server, "election_addresses")?,
                 client: client.map(str::to_owned),
+                secure_client: None,
                 observer: server.get("learner_type").and_then(|t| t.as_str()) == Some("observer"),
             };
             Some((id.parse::<u64>().ok()?.to_string(), read))

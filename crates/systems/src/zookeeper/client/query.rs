@@ -219,7 +219,8 @@ pub(super) fn to_word_text(name: &str, outcome: Result<String, Trouble>) -> Obse
 
 fn explain_not_listed(name: &str) -> Reason {
     let what = format!("{name} is not in 4lw.commands.whitelist, and no page of the server answers instead");
-    let cure = "set 4lw.commands.whitelist=srvr,mntr,conf,ruok (and stat, if a monitor sends it), or enable its AdminServer or Prometheus page";
+    let cure = "set 4lw.commands.whitelist=srvr,mntr,conf,ruok (and stat, if a monitor sends it), or enable its AdminServer, or \
+                name its Prometheus page as `metrics` of the member in the config file";
     Reason::new(ReasonKind::NotWhitelisted, Reason::about(what, cure))
 }
 

@@ -22,12 +22,19 @@ pub struct ServerLine {
 }
 
 impl ServerLine {
-    pub fn parse(value: &str) -> ServerLine {
+    pub fn parse<'a>(value: &'a str) -> ServerLine {
         let mut parts = value.split(';');
-        let peers = parts.next().unwrap_or_default();
+        // ZooKeeper reads a role after any address, in any case of letters.
+        let split_role = |address: &'a str| match address.rsplit_once(':') {
+            Some((address, role)) if role.eq_ignore_ascii_case("observer") => (address, true),
+            Some((address, role)) if role.eq_ignore_ascii_case("participant") => (address, false),
+            _ => (address, false),
+        };
+        let (peers, roles): (Vec<&str>, Vec<bool>) =
+            parts.next().unwrap_or_default().split('|').map(split_role).unzip();
         ServerLine {
-            observer: peers.contains(":observer"),
-            peers: peers.replace(":participant", "").replace(":observer", ""),
+            observer: roles.contains(&true),
+            peers: peers.join("|"),
             listeners: parts.map(str::to_owned).collect(),
         }
     }
@@ -169,6 +176,25 @@ mod tests {
         ";0.0.0.0:2181;0.0.0.0:2281",
         ";;0.0.0.0:2281",
     ];
+
+    proptest::proptest! {
+        /// Parts after the TLS listener are those of a later ZooKeeper.
+        #[test]
+        fn a_line_that_is_written_back_keeps_each_part(
+            peers in r"(a|observer|\[fd00::1\]):1:2(\|b:3:4)?",
+            role in "(|:participant|:observer|:OBSERVER|:Participant)",
+            plain in "(|2181|a:2181)",
+            later in "(;[a-z0-9:=.]{0,12}){0,3}",
+        ) {
+            let line = ServerLine::parse(&format!("{peers}{role};{plain}{later}"));
+            let role = if role.eq_ignore_ascii_case(":observer") { "observer" } else { "participant" };
+            assert_eq!(line.format(1), format!("server.1={peers}:{role};{plain}{later}"));
+            let moved = ServerLine::new("c:5", "c:6").with_listeners_of(&line);
+            assert_eq!(moved.format(1), format!("server.1=c:5:6:participant;{plain}{later}"));
+            let changed = line.with_role(true).with_plain_listener("9");
+            assert_eq!(changed.format(1), format!("server.1={peers}:observer;9{later}"));
+        }
+    }
 
     #[test]
     fn other_peer_addresses_and_another_role_keep_the_listeners() {

@@ -72,7 +72,10 @@ fn is_wildcard(address: &str) -> bool {
 /// Gives the wildcard addresses of a line the host of `other`.
 fn set_host(line: &mut ZookeeperServer, other: &str) {
     let host = other.rsplit_once(':').map_or(other, |(host, _)| host);
-    let addresses = [&mut line.quorum, &mut line.election].into_iter().chain(&mut line.client);
+    let addresses = [&mut line.quorum, &mut line.election]
+        .into_iter()
+        .chain(&mut line.client)
+        .chain(&mut line.secure_client);
     for address in addresses.filter(|address| is_wildcard(address)) {
         *address = format!("{host}:{}", address.rsplit(':').next().unwrap_or_default());
     }

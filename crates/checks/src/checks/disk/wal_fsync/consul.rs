@@ -47,8 +47,13 @@ fn judge_appends<'a>(
 
     let mut tally = each_member(members, Severity::Warning, |(_, metrics, settings), tally| {
         let Some(metrics) = need_raft_metrics(metrics, tally) else { return };
-        let Some((metric, sample)) = metrics.log_sync_sample() else {
+        if metrics.log_sync_sample().is_none() && !metrics.has_writes() {
             idle += 1;
+            return;
+        }
+        let Some((metric, sample)) =
+            tally.need_published("the latency of its log", metrics.log_sync_sample())
+        else {
             return;
         };
         let lease = settings.and_then(|settings| settings.lease_ms);

@@ -5,8 +5,8 @@ use crate::address::Address;
 use crate::advice::Advice;
 use crate::causes::{self, Effect, LastStep, Placeholders};
 use crate::facts::{
-    CommonFacts, ConsulFacts, Endpoint, GossipServer, LogReading, Member, MemberMachine, PodObstacle, Role,
-    RunEnding, ServerActivity, StartObstacle, TroubleKind, is_among_hosts,
+    BackendKind, CommonFacts, ConsulFacts, Endpoint, GossipServer, LogReading, Member, MemberMachine,
+    PodObstacle, Role, RunEnding, ServerActivity, StartObstacle, TroubleKind, is_among_hosts,
 };
 use crate::finding::format_bytes;
 use crate::quorum::{self, QuorumState};
@@ -54,6 +54,11 @@ pub(super) fn diagnose(
     name: &str,
     machine: &MemberMachine,
 ) -> Option<Diagnosis> {
+    if machine.has_data_from_before_recovery {
+        let summary = "Its data is from before a recovery, so the others refuse it.".to_owned();
+        let fix = "Do not unseal it: OpenBao would answer reads from that data.";
+        return Some(Diagnosis::new("data-from-before-recovery", summary, fix, LastStep::Replace));
+    }
     let logged = diagnose_log(facts, consul, name, machine).map(|logged| refine(logged, machine));
     let outside = super::obstacles::diagnose_obstacle(machine);
     // A probe kills a server that does not serve for a reason of its own, too.
@@ -69,7 +74,7 @@ pub(super) fn diagnose(
     diagnose_service(machine)
         .or(logged)
         .or_else(|| diagnose_disk(machine))
-        .or_else(|| describe_ending(machine))
+        .or_else(|| describe_ending(facts, machine))
 }
 
 /// The default address of a client, such as 127.0.0.1:2379, need not be one of the server.
@@ -337,7 +342,7 @@ fn find_last_error(machine: &MemberMachine) -> Option<String> {
 }
 
 /// No guess: what the service and the log say.
-fn describe_ending(machine: &MemberMachine) -> Option<Diagnosis> {
+fn describe_ending(facts: &CommonFacts, machine: &MemberMachine) -> Option<Diagnosis> {
     let is_stopped = *machine.activity.known()? == ServerActivity::Stopped;
     let service = machine.service.as_ref()?;
     let ending = service.ending.filter(|ending| !is_stopped || *ending != JVM_STOPPED);
@@ -358,6 +363,21 @@ fn describe_ending(machine: &MemberMachine) -> Option<Diagnosis> {
     let fix = match &machine.log_command {
         Some(command) if has_failed => format!("Read its log, and remove the cause: `{command}`."),
         _ => String::new(),
+    };
+    let is_unread = machine.disk.known().is_some_and(|disk| disk.has_data && disk.is_damaged.is_none());
+    let applies_damage = match facts.backend {
+        BackendKind::Consul => true,
+        // They have checksums, or encrypt each entry.
+        BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Vault => false,
+    };
+    let fix = match machine.data_dir.as_deref().filter(|_| is_unread && applies_damage) {
+        Some(dir) => format!(
+            "{fix} Consul applies a damaged entry without an error, so look for damage on its host first: `{}`.",
+            command_line("quorate inspect", &[dir])
+        )
+        .trim_start()
+        .to_owned(),
+        None => fix,
     };
     let id = if has_failed { "unknown" } else { "stopped" };
     Some(Diagnosis {

@@ -47,9 +47,8 @@ pub struct LogScan {
 /// Entries with requests of the v2 API. Newer servers panic if they read them again.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 pub struct V2Requests {
-    /// Index of the last one; 0 without any.
-    pub last: u64,
-    /// Index of the last one that does more than etcd 3.5 itself does: name a member, or set the version of the cluster.
+    /// Index of the last one that does more than etcd 3.5 itself does: name a member, or set the version of the cluster. 0
+    /// without any.
     pub last_custom: u64,
 }
 
@@ -208,10 +207,8 @@ impl LogScanner {
             self.report_damage(position, what);
         }
         self.written_term = self.written_term.max(entry.term);
-        if let Some(is_custom) = is_custom_v2_request(entry) {
-            let found = &mut self.scan.v2_requests;
-            found.last = entry.index;
-            found.last_custom = if is_custom { entry.index } else { found.last_custom };
+        if is_custom_v2_request(entry) == Some(true) {
+            self.scan.v2_requests.last_custom = entry.index;
         }
         let last = self.scan.last.map(|last| last.index);
         if let Some(last) = last.filter(|last| entry.index > last.saturating_add(1)) {

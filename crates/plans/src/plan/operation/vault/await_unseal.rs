@@ -233,7 +233,8 @@ impl AwaitUnseal {
             other.cluster_id.as_ref().zip(own.cluster_id.as_ref()).is_some_and(|(one, two)| one != two)
         }) {
             return Err(Wait::InVain(format!(
-                "{name} is in another cluster, as after `vault operator init`: stop it"
+                "{name} is in another cluster, as after `operator init` or with `initialize` blocks: stop it now, and remove \
+                 such blocks from its settings. A recovery goes on without it if you resume with --assume-dead={name}"
             )));
         }
         // With `redact_addresses`, no server names its leader.
@@ -279,8 +280,7 @@ pub(crate) fn describe_sealed(
     server: Option<&VaultServer>,
     workload: Option<&Workload>,
 ) -> String {
-    let command =
-        format_unseal_command(endpoint, server.and_then(|server| server.tls_name.as_deref()), workload);
+    let command = format_unseal_command(endpoint, server, workload);
     match server.map(|server| &server.seal) {
         Some(seal) if seal.is_automatic => format!(
             "{name} is sealed until its {} seal opens its data; its log says why it does not",

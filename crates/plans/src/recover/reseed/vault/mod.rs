@@ -14,7 +14,7 @@ use crate::recover::copy_table::UsedData;
 use crate::recover::lost_members::describe_unusable_hosts;
 use crate::recover::planner::Draft;
 use crate::site::Site;
-use crate::site::startable::{check_joins_when_empty, check_startable};
+use crate::site::startable::{check_joins_when_empty, check_startable, find_unproven_join};
 use seed::Seed;
 use std::collections::BTreeMap;
 
@@ -64,6 +64,12 @@ pub(super) fn draft_plan(mut chosen: ReseedChoice<'_>) -> Result<Draft, Refusal>
         ..situation.new_plan(id, id, loss, steps)
     };
     chosen.add_hazards(&mut plan);
+    let joiners = joining.iter().map(|(member, site)| (member.name.as_str(), *site));
+    plan.open_hazards.extend(find_unproven_join(
+        joiners,
+        &situation.facts,
+        seed.backup.map(|(_, data)| data),
+    ));
     let member = seed.backup.is_none().then(|| seed.source.0.name.clone());
     Ok(Draft { plan, used: UsedData { member, end: Some(seed.end), position } })
 }

@@ -65,6 +65,53 @@ mod tests {
         assert_eq!(terms(&spec)[1], json!({ "matchExpressions": [2], "matchFields": field }));
     }
 
+    /// As the API server applies it (RFC 7386).
+    fn merge(object: &mut Value, patch: &Value) {
+        let Some(fields) = patch.as_object() else { return *object = patch.clone() };
+        for (name, value) in fields {
+            merge(&mut object[name], value);
+        }
+    }
+
+    proptest::proptest! {
+        #[test]
+        fn a_field_of_a_later_kubernetes_is_kept(name in "x[a-zA-Z]{1,8}", text in ".{0,8}") {
+            use crate::containers::pods::template::{make_claims, make_owned_pod};
+            let with = |mut object: Value| {
+                object[&name] = json!({ "list": [text], "number": 1 });
+                object
+            };
+            let required = "requiredDuringSchedulingIgnoredDuringExecution";
+            let spec = with(json!({
+                "containers": [with(json!({ "name": "server" }))],
+                "volumes": [with(json!({ "name": "other" }))],
+                "schedulingGates": [with(json!({ "name": "other" }))],
+                "affinity": with(json!({ "nodeAffinity": with(json!({ required: { "nodeSelectorTerms": [with(json!({}))] } })) })),
+            }));
+            let metadata = json!({ "name": "data", "finalizers": [text] });
+            let claim = json!({ "metadata": metadata, "spec": with(json!({})) });
+            let before = json!({ "spec": { "template": { "metadata": metadata, "spec": spec }, "volumeClaimTemplates": [claim] } });
+            let set: PodSet = parse(before.clone());
+
+            let mut held = before;
+            merge(&mut held, &make_hold_patch(&set, ""));
+            let held = &mut held["spec"]["template"]["spec"];
+            merge(held, &json!({ "schedulingGates": list_other_gates(held) }));
+            assert_eq!(*held, spec);
+
+            let mut pod = make_owned_pod(&set, "a-0");
+            assert_eq!(pod["metadata"]["finalizers"], metadata["finalizers"]);
+            merge(&mut pod["spec"]["affinity"], &bind_to_node(&spec, "a"));
+            let term = format!("/affinity/nodeAffinity/{required}/nodeSelectorTerms/0");
+            for place in ["", "/containers/0", "/volumes/1", "/schedulingGates/0", "/affinity", "/affinity/nodeAffinity", &term] {
+                assert_eq!(pod.pointer(&format!("/spec{place}/{name}")), Some(&spec[&name]), "{place}");
+            }
+            let claims = make_claims(&set, "a-0").expect("claims");
+            assert_eq!(claims[0].json()["spec"], claim["spec"]);
+            assert_eq!(claims[0].json()["metadata"]["finalizers"], metadata["finalizers"]);
+        }
+    }
+
     #[test]
     fn the_gates_of_others_stay() {
         let set = json!({ "spec": { "template": { "spec": { "schedulingGates": [{ "name": "other" }] } } } });

@@ -1,14 +1,17 @@
 //! The KDCs of a realm. The library waits for each in turn, so a silent first one would take the whole time of a check.
 
 use super::error::KerberosError;
+use super::tickets::Ticket;
 use futures_util::FutureExt;
 use futures_util::stream::{FuturesUnordered, StreamExt};
-use krb5::{AsyncKdcClient, ClientError, KdcClient, Krb5Conf};
+use krb5::{AsyncKdcClient, ClientError, KdcClient, Krb5Conf, Principal};
 use std::time::Duration;
 
 const KDC_TIMEOUT: Duration = Duration::from_secs(3);
 /// After so long, the next KDC is asked too.
 const PATIENCE: Duration = Duration::from_millis(250);
+/// Enough for two realms with four KDCs each.
+const MAX_ORDERS: usize = 16;
 /// KDC_ERR_SVC_UNAVAILABLE: the KDC cannot reach its directory. `kinit` then asks the next one.
 pub(super) const SERVICE_UNAVAILABLE: i32 = 29;
 
@@ -54,6 +57,43 @@ impl Kdcs {
             }
         }
     }
+}
+
+/// The library takes "service unavailable" from a KDC of another realm as the answer, and does not say which one has sent it. So
+/// this asks again with each other order of the KDCs on the way to `server`.
+pub(super) async fn request_ticket(
+    kdc: AsyncKdcClient,
+    settings: &Krb5Conf,
+    granting: &Ticket,
+    server: &Principal,
+) -> Result<Ticket, ClientError> {
+    let mut answer = kdc.service_ticket(granting, server).await;
+    let is_unavailable =
+        |answer: &Result<_, _>| matches!(answer, Err(ClientError::Kdc { code: SERVICE_UNAVAILABLE, .. }));
+    if !is_unavailable(&answer) || server.realm == granting.client.realm {
+        return answer;
+    }
+    let mut orders = vec![kdc.into_client()];
+    let between = settings.get_all(&["capaths", &granting.client.realm, &server.realm]);
+    for realm in between.iter().flat_map(|realms| realms.split_whitespace()).chain([server.realm.as_str()]) {
+        let Ok(found) = AsyncKdcClient::from_config(settings, realm).await else { continue };
+        let kdcs = found.into_client().kdcs().to_vec();
+        let rotate = |order: &KdcClient, first| {
+            order.clone().with_realm_kdcs(realm, kdcs[first..].iter().chain(&kdcs[..first]))
+        };
+        orders = orders
+            .iter()
+            .flat_map(|order| (0..kdcs.len()).map(|first| rotate(order, first)))
+            .take(MAX_ORDERS)
+            .collect();
+    }
+    for order in orders.into_iter().skip(1) {
+        answer = AsyncKdcClient::new(order).service_ticket(granting, server).await;
+        if !is_unavailable(&answer) {
+            break;
+        }
+    }
+    answer
 }
 
 fn is_out_of_service(error: &ClientError) -> bool {

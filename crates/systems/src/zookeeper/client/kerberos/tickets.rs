@@ -1,7 +1,7 @@
 //! The ticket for a server. All sessions of a process share the tickets, and renew them after two thirds of their life.
 
 use super::error::KerberosError;
-use super::kdcs::Kdcs;
+use super::kdcs::{Kdcs, request_ticket};
 use super::sources::{Identity, parse_principal, read_identity, read_settings};
 use crate::diagnostic::Activity;
 use crate::facts::Trouble;
@@ -174,7 +174,7 @@ async fn request_for_server(
         let realm = settings.host_realm(&host).unwrap_or(&granting.client.realm);
         let server = parse_principal(&pattern.replace("_HOST", &host), realm);
         let server = &server;
-        let ticket = kdcs.ask(|kdc| async move { kdc.service_ticket(granting, server).await }).await;
+        let ticket = kdcs.ask(|kdc| request_ticket(kdc, settings, granting, server)).await;
         ticket.map_err(|error| KerberosError::from_library(error, &granting.client, server))
     };
     let first = request(host.to_ascii_lowercase()).await;
