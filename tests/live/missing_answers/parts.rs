@@ -26,7 +26,7 @@ pub(super) fn change_parts(body: &[u8], choose: &mut Choice<'_>) -> Vec<u8> {
             json.to_string().into_bytes()
         }
         (_, Ok(text)) if !text.contains('\0') => {
-            text.lines().filter_map(|line| change_line(line, choose)).collect::<String>().into_bytes()
+            text.lines().filter_map(|line| change_line(line, text, choose)).collect::<String>().into_bytes()
         }
         _ => body.to_vec(),
     }
@@ -88,10 +88,12 @@ fn change_text(text: &str, change: Change) -> String {
 }
 
 /// A line of Prometheus, `mntr`, `conf` or `srvr`.
-fn change_line(line: &str, choose: &mut Choice<'_>) -> Option<String> {
+fn change_line(line: &str, page: &str, choose: &mut Choice<'_>) -> Option<String> {
     let end = line.find(['{', '\t', '=', ':']).or(line.find(' ')).filter(|_| !line.starts_with('#'));
     let Some((name, rest)) = end.map(|end| line.split_at(end)) else { return Some(format!("{line}\n")) };
     let family = ["_bucket", "_sum", "_count"].iter().find_map(|end| name.strip_suffix(end)).unwrap_or(name);
+    // Some plain counters end like the count of a summary.
+    let family = if family != name && page.contains(&format!("{family}_sum")) { family } else { name };
     let (start, value) = line.split_at(line.rfind([' ', '\t', '=']).map_or(0, |at| at + 1));
     let is_bucket = name.ends_with("_bucket");
     Some(match choose(&format!(".{family}")) {
@@ -99,7 +101,7 @@ fn change_line(line: &str, choose: &mut Choice<'_>) -> Option<String> {
         Some(Change::Rename) => format!("new_{name}{rest}\n"),
         // All samples of a histogram are then above its last limit.
         Some(Change::Raise) if is_bucket && !rest.contains("+Inf") => format!("{start}0\n"),
-        Some(Change::Raise) if family != name && !name.ends_with("_sum") && (is_bucket || value != "0") => {
+        Some(Change::Raise) if family != name && !name.ends_with("_sum") => {
             format!("{line}\n")
         }
         Some(change) => format!("{start}{}\n", change_text(value, change)),

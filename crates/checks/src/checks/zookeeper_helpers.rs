@@ -99,6 +99,11 @@ pub(super) fn need_metric(
     None
 }
 
+/// For a check that also has the numbers of `srvr`. If the server shows its metrics and this one is missing, records a gap.
+pub(super) fn expect_metric(member: &ZookeeperMember, name: &str, tally: &mut Tally) -> Option<f64> {
+    tally.need_published(name, member.metrics.known()?.numbers.get(name).copied())
+}
+
 /// How much a metric has grown since the earlier reading; `None` if there was no earlier reading or the
 /// metric is not published.
 pub(super) fn metric_growth(member: &ZookeeperMember, name: &str) -> Option<f64> {

@@ -1,5 +1,5 @@
 use super::window::WindowText;
-use crate::checks::zookeeper_helpers::each_serving_server;
+use crate::checks::zookeeper_helpers::{each_serving_server, expect_metric};
 use crate::facts::{CommonFacts, EtcdFacts, ZookeeperFacts};
 use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
@@ -89,7 +89,12 @@ fn judge_zookeeper(zookeeper: &ZookeeperFacts, _: &CommonFacts, policy: &Policy)
             Some(waiting) => tally.keep_nearest(waiting as f64, vec![("most_waiting", waiting.into())]),
             None => tally.add_gap("srvr did not report how many requests are waiting", Severity::Warning),
         }
-        let pending = member.metric("pending_syncs").unwrap_or_default();
+        let pending = if srvr.mode == "leader" {
+            expect_metric(member, "pending_syncs", tally)
+        } else {
+            member.metric("pending_syncs")
+        };
+        let pending = pending.unwrap_or_default();
         if pending >= policy.value(&PENDING_SYNCS_WARN) {
             let message = "{pending} syncs wait for followers";
             tally.add_problem(

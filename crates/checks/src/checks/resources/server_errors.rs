@@ -48,6 +48,10 @@ fn judge(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> Outcome {
     each_server_with_metrics(zookeeper, Severity::Warning, |member, tally| {
         let Some(metrics) = tally.need("its counters", &member.metrics, Severity::Warning) else { return };
         for (name, severity, message) in COUNTERS {
+            // Only 3.9 and later count failed snapshots.
+            if name != "snapshot_error_count" {
+                tally.need_published(name, metrics.numbers.get(name));
+            }
             let (count, during) = match (metric_growth(member, name), member.window.known()) {
                 (Some(count), Some(window)) => (count, window.window.label()),
                 _ => (metrics.numbers.get(name).copied().unwrap_or_default(), "since start"),

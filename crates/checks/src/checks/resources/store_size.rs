@@ -1,4 +1,4 @@
-use crate::checks::zookeeper_helpers::each_serving_server;
+use crate::checks::zookeeper_helpers::{each_serving_server, expect_metric};
 use crate::facts::{CommonFacts, ZookeeperFacts};
 use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
@@ -44,12 +44,12 @@ fn judge(zookeeper: &ZookeeperFacts, _: &CommonFacts, policy: &Policy) -> Outcom
             let problem = Problem::new(Severity::Warning, "it has {nodes} znodes");
             tally.add_problem(problem.with_value("nodes", nodes));
         }
-        let bytes = member.metric("approximate_data_size").unwrap_or_default();
+        let bytes = expect_metric(member, "approximate_data_size", tally).unwrap_or_default();
         if bytes > policy.value(&BYTES_WARN) {
             let problem = Problem::new(Severity::Warning, "its tree has {bytes} of data");
             tally.add_problem(problem.with_value("bytes", Value::Bytes(bytes as u64)));
         }
-        let watches = member.metric("watch_count").unwrap_or_default();
+        let watches = expect_metric(member, "watch_count", tally).unwrap_or_default();
         if watches > policy.value(&WATCHES_WARN) {
             let problem = Problem::new(Severity::Warning, "it has {watches} watches");
             let remedy = Fix::new(

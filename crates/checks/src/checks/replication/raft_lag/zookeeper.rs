@@ -1,6 +1,6 @@
 //! raft-lag for ZooKeeper. A transaction id (zxid) is an epoch and a counter.
 
-use crate::checks::zookeeper_helpers::{each_serving_server, severity_above};
+use crate::checks::zookeeper_helpers::{each_serving_server, expect_metric, severity_above};
 use crate::facts::{CommonFacts, ZookeeperFacts, ZookeeperMember};
 use crate::finding::{Outcome, Problem, Severity};
 use crate::policy::{Limit, Policy, Threshold};
@@ -22,6 +22,7 @@ pub(super) fn judge(zookeeper: &ZookeeperFacts, _: &CommonFacts, policy: &Policy
     let mut largest = 0;
     let mut tally = each_serving_server(zookeeper, Severity::Critical, |(member, srvr), tally| {
         if srvr.mode == "leader" {
+            expect_metric(member, "synced_followers", tally);
             tally.add_problems(synced_followers_problem(zookeeper, member));
         }
         if srvr.mode == "standalone" {
