@@ -90,7 +90,7 @@ def setting_invalid_after_other_failure():
     yield from correct(server.configure(bind_addr=server.address, raft_protocol=2), raft_protocol=None)
 
 
-@provokes("data-dir-unset")
+@provokes("data-dir-unset", versions=r"1\.1[34]\.")
 def config_with_other_extension():
     server = single()
     name = server.config

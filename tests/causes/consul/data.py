@@ -74,7 +74,7 @@ def disk_full_at_first_start():
     mount_small_disk(server.data, "1m")
     shell(f"fallocate -l 1m {server.data}/other")
     yield server.fail_to_start()
-    shell(f"mount -o remount,size=64m {server.data}")
+    shell(f"mount -o remount,size=256m {server.data}")
     # The failed write has left an empty file. This is the fix of node-id-damaged for a new server.
     assert "node-id is invalid" in server.fail_to_start().read_text()
     shell(f"mv {server.data}/node-id {server.data}/node-id.empty")

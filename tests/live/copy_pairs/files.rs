@@ -24,7 +24,10 @@ pub(super) enum Files {
 impl Files {
     /// `None` for damage, which a running server can feign for a moment.
     pub(super) fn read_disk(backend: BackendKind, dir: &Path) -> Option<Files> {
-        let open_log = || ConsulLogFiles::open(ConsulLogStore::BoltDb, &dir.join("raft/raft.db")).ok();
+        let open = |store: ConsulLogStore| {
+            ConsulLogFiles::open(store, &dir.join("raft").join(store.database_path())).ok()
+        };
+        let open_log = || open(ConsulLogStore::BoltDb).or_else(|| open(ConsulLogStore::Wal));
         match backend {
             BackendKind::Etcd => {
                 let files = offline::read_etcd_files(dir, None).ok()?;

@@ -23,7 +23,7 @@ fn roll_back_to_newer_disks(backend: &str, version: &str, part: &str, ways: &[&[
     let client = Store::open(cluster.endpoints()[1]);
     wait("they take a write", || client.put("newer"));
     cluster.lab("kill", &["n2", "n3"]);
-    if backend == "consul" && version != WITH_WAL {
+    if backend == "consul" && version != WITH_WAL && !crate::versions::is_consul_from_1_20(version) {
         // A log never shrinks, so a server that was once busy has a large one.
         let log = std::fs::File::options().write(true).open(data_dir(&cluster, 0).join("raft/raft.db"));
         log.expect("a log").set_len(300 << 20).expect("extended");
