@@ -95,7 +95,7 @@ def see_ordinary_load(lab):
     for member in activity["members"]:
         assert member["usage"]["seconds"] > 0 and member["process"]["memory_bytes"] < member["process"]["memory_limit_bytes"], member
         assert all(link["state"] in ("open", "refused") for link in member["links"]), member["links"]
-        largest = {"etcd": "member/wal/*.", "zookeeper": "version-2/log.*", "consul": "raft/raft.db"}[lab.system]
+        largest = {"etcd": "member/wal/*.", "zookeeper": "version-2/log.*", "consul": "raft/raft.db" if lab.version.startswith("1.1") else "raft/wal/*.wal"}[lab.system]
         assert any(largest in group["pattern"] for group in member["process"]["files"]), member["process"]["files"]
         assert lab.system != "zookeeper" or 0 < member["process"]["heap_bytes"] < member["process"]["heap_limit_bytes"], member["process"]
     assert not any("Unreasonable length" in group["example"] for group in activity["history"]["messages"]), "its own probe is shown"

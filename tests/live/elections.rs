@@ -8,7 +8,7 @@ fn recordings_hold(system: &str, version: &str) {
 }
 
 cases!(recordings_hold {
-    etcd_3_4("etcd", "3.4.23"), etcd_3_6("etcd", "3.6.16"), zookeeper("zookeeper", "3.9.5"), consul("consul", crate::versions::consul())
+    etcd_3_4("etcd", "3.4.23"), etcd_3_6("etcd", "3.6.16"), zookeeper("zookeeper", "3.9.5"), consul("consul", "1.14.11")
 });
 
 fn are_explained_as_root(system: &str, version: &str) {

@@ -96,7 +96,7 @@ def disk_fills_up():
 @provokes("disk-read-only")
 def disk_read_only():
     server = single()
-    mount_small_disk(server.data, "64m")
+    mount_small_disk(server.data, "256m")
     server.start().wait_until_serving().stop()
     shell(f"mount -o remount,ro {server.data}")
     yield server.fail_to_start()

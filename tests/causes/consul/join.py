@@ -111,7 +111,7 @@ def join_unknown_name():
     yield from join_with({"retry_join": ["n1.invalid"]}, "Join cluster failed", {"retry_join": ["10.77.0.1"]})
 
 
-@provokes("join-gave-up")
+@provokes("join-gave-up", versions=r"1\.1[34]\.")
 def start_join_while_peer_is_down():
     yield from correct(single(start_join=["10.77.0.2"]), start_join=None, retry_join=["10.77.0.2"])
 
