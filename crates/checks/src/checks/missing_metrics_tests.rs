@@ -20,7 +20,8 @@ fn no_check_of_raft_passes_without_the_metrics_of_raft() {
             NativeFacts::Etcd(_) | NativeFacts::Zookeeper(_) => Vec::new(),
         };
         for page in pages {
-            let gauges = [("runtime.sys_bytes".to_owned(), 1e8)].into();
+            let gauges =
+                ["runtime.sys_bytes", "raft.leader.oldestLogAge"].map(|name| (name.to_owned(), 1e3)).into();
             *page = Observed::Known(ConsulMetrics { gauges, ..ConsulMetrics::default() });
         }
         checks().for_each(|check| assert_unknown(check, &sample, Severity::Warning));

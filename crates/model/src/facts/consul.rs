@@ -417,7 +417,9 @@ impl ConsulMetrics {
     /// Whether the server publishes the metrics of its Raft library. Even an idle one has some in every interval, so only then
     /// does a missing timer or counter mean that nothing has happened.
     pub fn has_raft(&self) -> bool {
-        let mut names = self.samples.keys().chain(self.gauges.keys()).chain(self.counters.keys());
+        // A filter misses the gauges, whose names have that of the host. The WAL has a library of its own.
+        let mut names =
+            self.samples.keys().chain(self.counters.keys().filter(|name| !name.starts_with("raft.wal.")));
         !self.heartbeats.is_empty() || names.any(|name| name.starts_with("raft."))
     }
 
