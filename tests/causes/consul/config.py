@@ -139,9 +139,9 @@ def file_limit_below_connection_limit():
 @provokes("open-files")
 def file_limit_reached():
     """Consul discards the errors of its HTTP listener, so the connections go to the gossip port."""
-    server = single(limits={"http_max_conns_per_client": 40}).start(wrapper=["/usr/bin/prlimit", "--nofile=60"])
+    server = single(limits={"http_max_conns_per_client": 100}).start(wrapper=["/usr/bin/prlimit", "--nofile=130"])
     server.wait_until_serving().wait_for_line("Synced node info")
-    connections = [socket.create_connection((server.address, 8301)) for _ in range(70)]
+    connections = [socket.create_connection((server.address, 8301)) for _ in range(140)]
     yield server.wait_for_line("too many open files").log
     server.stop().start(wrapper=["/usr/bin/prlimit", "--nofile=1024"]).wait_until_serving()
     for connection in connections:

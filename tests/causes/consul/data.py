@@ -11,8 +11,13 @@ from harness import NOBODY, mount_small_disk, provokes
 
 from .server import cluster, single, stopped_single
 
-BOLT_DB = r"(?!.*-wal)"
-WAL = r".*-wal"
+BOLT_DB = r"1\.1[34]\.\d+$"
+WAL = r".*-wal|2\."
+
+
+def shrink_segments():
+    """The settings for segments of 1 MiB. The server that imitates the WAL has small ones, and no such setting."""
+    return {"raft_logstore": {"wal": {"segment_size_mb": 1}}} if os.environ["SERVER_VERSION"].startswith("2.") else {}
 
 
 def give_to_user(server):
@@ -81,7 +86,19 @@ def disk_full_at_first_start():
     server.start().wait_until_serving()
 
 
-@provokes("disk-full")
+@provokes("log-not-extended", r"2\.")
+def no_room_for_next_segment():
+    server = single(**shrink_segments())
+    mount_small_disk(server.data, "2m")
+    server.start().wait_until_serving()
+    wait("a write fails", lambda: not server.request("kv/large", os.urandom(400_000)))
+    # It elects itself again and again, and logs each time that it leads.
+    yield server.wait_for_line("failed to wait for barrier").stop().log
+    shell(f"mount -o remount,size=64m {server.data}")
+    server.start().wait_until_serving()
+
+
+@provokes("disk-full", r"1\.1[34]\.")
 def disk_fills_up():
     server = single(log_json=True)
     mount_small_disk(server.data, "1m")
@@ -130,8 +147,9 @@ def raft_db_truncated():
 
 
 def stop_with_sealed_segment():
-    survivor, _, server = cluster(3)
-    wait("a segment is full", lambda: server.request("kv/large", bytes(20_000)))
+    survivor, _, server = cluster(3, **shrink_segments())
+    segments = server.data / "raft/wal"
+    wait("a segment is full", lambda: server.request("kv/large", os.urandom(200_000)) and len(list(segments.glob("*.wal"))) > 1)
     server.wait_until_serving().stop()
     return survivor, server, min((server.data / "raft/wal").glob("*.wal"))
 
@@ -156,6 +174,22 @@ def wal_segment_emptied():
     survivor, server, segment = stop_with_sealed_segment()
     os.truncate(segment, 0)
     yield from replace(server, survivor)
+
+
+@provokes("log-verification-failed", r"2\.")
+def wal_entry_changed():
+    servers = cluster(3, raft_logstore={"backend": "wal", "verification": {"enabled": True, "interval": "10s"}})
+    leader = servers[0].request("status/leader").decode()
+    server, survivor = [server for server in servers if f"{server.address}:" not in leader]
+    server.wait_for_line("verification checksum OK").request("kv/limit", b"amount-1000")
+    # A server drops a damaged last batch when it starts.
+    server.wait_until_serving().wait_until_serving().stop()
+    with open(max((server.data / "raft/wal").glob("*.wal")), "r+b") as file:
+        file.seek(file.read().rindex(b"amount-1000"))
+        file.write(b"amount-9000")
+    yield server.start().wait_for_line("verification checksum FAILED").stop().log
+    survivor.wait_until_failed(server)
+    server.move_data_aside().start().wait_until_serving()
 
 
 @provokes("offline-too-long", WAL)

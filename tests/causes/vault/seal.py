@@ -70,6 +70,18 @@ def transit_key_changed():
     server.stop().use_transit(transit).start().wait_until_serving()
 
 
+@provokes("static-key-mismatch", versions=r"2\.[4-9]\.")
+def static_key_changed():
+    """Only OpenBao has this seal, from 2.4 on."""
+    server = Server()
+    server.static_seal = {"current_key_id": "first", "current_key": "a" * 64}
+    server.configure().start().wait_until_serving().stop()
+    server.static_seal["current_key"] = "b" * 64
+    yield server.configure().start().wait_for_line("message authentication failed").log
+    server.static_seal["current_key"] = "a" * 64
+    server.stop().configure().start().wait_until_serving()
+
+
 @provokes("seal-migration-pending")
 def seal_block_added():
     _, transit = start_provider()

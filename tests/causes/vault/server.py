@@ -23,6 +23,7 @@ class Server(Process):
         self.key = None
         self.token = ""
         self.transit = None
+        self.static_seal = None
         fast = {"performance_multiplier": 1, "autopilot_reconcile_interval": "200ms", "autopilot_update_interval": "100ms"}
         self.settings = vault.build_settings(self.name, self.data, self.address, fast)
         self.settings["log_format"] = "json" if os.environ.get("LOG_JSON") else None
@@ -42,6 +43,7 @@ class Server(Process):
             'listener "tcp"': self.listener,
             'storage "raft"': self.storage,
             'seal "transit"': self.transit,
+            'seal "static"': self.static_seal,
         }
         self.config.write_text(vault.format_hcl(self.settings | blocks))
         return self
@@ -93,9 +95,10 @@ class Server(Process):
     def unseal(self):
         """Tries once. A server without a key is initialized first."""
         wait(f"{self.name} listens", lambda: self.request("sys/seal-status"))
+        is_automatic = bool(self.transit or self.static_seal)
         if not self.key:
-            (self.key,), self.token = self.make_client().initialize(has_auto_unseal=bool(self.transit))
-        if not self.transit:
+            (self.key,), self.token = self.make_client().initialize(has_auto_unseal=is_automatic)
+        if not is_automatic:
             self.make_client().unseal([self.key])
         return self
 

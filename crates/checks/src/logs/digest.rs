@@ -323,8 +323,8 @@ fn rate_line(line: &Line, rules: &Rules) -> Option<Level> {
     let message = line.message().as_bytes();
     match line.header.level {
         Some(Level::Info) => rules.notable.is_match(message).then_some(Level::Warning),
+        Some(Level::Error) | None if rules.crash.is_match(message) => Some(Level::Fatal),
         Some(level) => Some(level),
-        None if rules.crash.is_match(message) => Some(Level::Fatal),
         None if line.is_error => Some(Level::Error),
         None if line.is_from_systemd() => None,
         None => {

@@ -159,7 +159,11 @@ static RULES: LazyLock<Result<Rules, BuiltInError>> = LazyLock::new(|| {
             r"(?i)\b(?:fail(?:ed|ure|ing|s)?|errors?|cannot|can't|could not|unable|refused|rejected|denied|timed out|too (?:long|many|large|high)",
             r"|exceeded|mismatch|corrupt(?:ed)?|invalid|unexpected|killed|no space|overloaded|expected less|lost|warning)\b"
         ))?,
-        crash: compile(r"^(?:panic: |fatal error: |SIG[A-Z]+: )")?,
+        crash: compile(concat!(
+            "^(?:panic: |fatal error: |SIG[A-Z]+: ",
+            // The last words of a start of Vault or Consul that fails.
+            "|Error initializing (?:core:|storage of type|listener of type) |(?:agent: )?Error starting agent: )"
+        ))?,
         exception: compile(r"^(?:Caused by: )?(?:\w+\.)+[\w$]+(?:Exception|Error)(?::|$)")?,
         probe_literal: compile(r"77\b|Unreasonable|quorate-check")?,
         probe: compile(concat!(

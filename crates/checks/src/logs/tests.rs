@@ -405,3 +405,18 @@ fn signs_keep_their_subject_and_the_lines_below_a_message_count() {
     ];
     assert_eq!(signs, expected);
 }
+
+#[test]
+fn the_error_of_a_start_that_fails_is_fatal() {
+    for line in [
+        "Error initializing listener of type tcp: error loading TLS cert: open /a.key: no such file or directory",
+        "2026-01-01T00:00:01.000Z [ERROR] agent: Error starting agent: error=\"no such file or directory\"",
+    ] {
+        let log = format!("2026-01-01T00:00:00.000Z [INFO]  proxy environment: http_proxy=\"\"\n{line}\n");
+        assert_eq!(
+            read_history(&[("a", log)]).messages[0].level,
+            crate::facts::history::Level::Fatal,
+            "{line}"
+        );
+    }
+}
