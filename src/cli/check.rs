@@ -232,6 +232,7 @@ fn check_clusters(run: &mut CheckRun<'_>, activity: Option<ActivityOptions>) -> 
         timeout: DEFAULT_TIMEOUT,
         deep: args.deep,
         for_checks: true,
+        is_poll: false,
         window: args.window,
         state_dir: context.state_dir(),
         now: context.now(),

@@ -41,6 +41,7 @@ fn observe_cluster(backend: &dyn Backend, context: &Context) -> Result<Facts, Fa
         timeout: OBSERVE_TIMEOUT,
         deep: false,
         for_checks: false,
+        is_poll: false,
         window: None,
         state_dir: context.state_dir(),
         now: context.now(),

@@ -53,6 +53,7 @@ pub(super) fn observe_options(target: &Target, context: &Context) -> ObserveOpti
         timeout: target.extend_timeout(OBSERVE_TIMEOUT),
         deep: false,
         for_checks: false,
+        is_poll: false,
         window: None,
         state_dir: context.state_dir(),
         now: context.now(),

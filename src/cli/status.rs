@@ -106,6 +106,7 @@ fn observe_options(args: &StatusArgs, context: &Context) -> ObserveOptions {
         timeout: args.timeout.unwrap_or(DEFAULT_TIMEOUT),
         deep: false,
         for_checks: true,
+        is_poll: true,
         window: None,
         state_dir: context.state_dir(),
         now: context.now(),

@@ -137,7 +137,15 @@ impl DrillContext<'_> {
     pub(super) async fn observe(&self, window: Option<Duration>) -> Facts {
         let now = (self.environment.now)();
         let timeout = if window.is_some() { WINDOW_QUERY_TIMEOUT } else { QUERY_TIMEOUT };
-        let options = ObserveOptions { timeout, deep: false, for_checks: true, window, state_dir: None, now };
+        let options = ObserveOptions {
+            timeout,
+            deep: false,
+            for_checks: true,
+            is_poll: true,
+            window,
+            state_dir: None,
+            now,
+        };
         self.backend.observe(&options).await
     }
 

@@ -117,3 +117,21 @@ pub(super) fn explain_seal_failure(member: &LabMember) -> String {
         .take(MAX_REASON_CHARS)
         .collect()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_seal_on_this_machine_needs_no_address() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let read = |kind: &str| {
+            let file = dir.path().join(kind);
+            std::fs::write(&file, format!("seal \"{kind}\" {{\n  current_key_id = \"k1\"\n}}\n"))
+                .expect("a file");
+            SealService::read(&file, &[])
+        };
+        assert_eq!(read("static").expect("a seal").describe(), "the static seal");
+        assert!(matches!(read("awskms"), Err(SealServiceError::NoAddress(_))));
+    }
+}

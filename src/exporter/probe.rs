@@ -95,7 +95,15 @@ impl OpenCluster {
 
     fn choose_options(&self, exporter: &Exporter, deadline: Deadline) -> ObserveOptions {
         let (timeout, now) = (self.choose_timeout(deadline), exporter.environment.now());
-        ObserveOptions { timeout, deep: false, for_checks: true, window: None, state_dir: None, now }
+        ObserveOptions {
+            timeout,
+            deep: false,
+            for_checks: true,
+            is_poll: false,
+            window: None,
+            state_dir: None,
+            now,
+        }
     }
 
     async fn observe(&self, exporter: &Exporter, deadline: Deadline) -> Facts {

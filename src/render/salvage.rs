@@ -2,7 +2,6 @@
 
 use super::Page;
 use super::files::MAX_ROWS;
-use super::snapshot::describe_position;
 use super::text::escape;
 use crate::advice::ACCEPT;
 use crate::facts::{BackendKind, DoubtfulKey, KeyDoubt};
@@ -36,7 +35,7 @@ pub fn write_salvage(report: &SalvageReport, next: &SalvageNextSteps, page: &mut
         report.path,
         content.backend.name(),
         format_bytes(content.size_bytes),
-        describe_position(content)
+        content.describe_position()
     )));
     match report.complete {
         true => page.hanging("COMPLETE", AnsiColor::Green, "the files prove all of it"),

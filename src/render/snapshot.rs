@@ -2,7 +2,7 @@
 
 use super::Page;
 use super::text::escape;
-use crate::offline::{SnapshotContent, SnapshotManifest};
+use crate::offline::SnapshotManifest;
 use crate::profile::SnapshotFormat;
 use crate::snapshot::{KeyDifferenceKind, KeyDifferences, StoredSnapshot};
 use crate::value::{AgeStyle, format_age, format_bytes, format_count};
@@ -17,7 +17,7 @@ pub fn write_manifest(manifest: &SnapshotManifest, page: &mut Page) {
 
 pub fn write_content(manifest: &SnapshotManifest, page: &mut Page) {
     let content = &manifest.content;
-    let position = describe_position(content);
+    let position = content.describe_position();
     let holds = match manifest.behind_entries {
         0 => position,
         behind => format!("{position}; {} behind the newest member", format_count(behind, "entry")),
@@ -41,21 +41,6 @@ pub fn write_content(manifest: &SnapshotManifest, page: &mut Page) {
     }
     if !content.encryption_keys.is_empty() {
         page.field("needs", &format!("encryption keys {}", content.encryption_keys.join(", ")));
-    }
-}
-
-pub(super) fn describe_position(content: &SnapshotContent) -> String {
-    let position = content.position();
-    let keys = content.keys;
-    match content.backend.profile().backups.format {
-        SnapshotFormat::Database => {
-            let index = content.raft_index.map_or_else(|| "unknown".to_owned(), |index| index.to_string());
-            format!("revision {position}, raft index {index}, {}", format_count(keys, "key"))
-        }
-        SnapshotFormat::ServerFiles => {
-            format!("zxid {position}, {} before its logs", format_count(keys, "node"))
-        }
-        SnapshotFormat::RaftArchive => format!("raft index {position}, {}", format_count(keys, "key")),
     }
 }
 

@@ -177,6 +177,7 @@ pub fn compare_with_cluster(
         timeout,
         deep: false,
         for_checks: false,
+        is_poll: false,
         window: None,
         state_dir: None,
         now: options.now,

@@ -8,6 +8,7 @@ use crate::recover::oracle::data_dir;
 use crate::recover::reseed::Store;
 use serde_json::{Value, json};
 use std::fs;
+use std::io::Read;
 use std::path::{Path, PathBuf};
 
 fn inspect(home: &Home, path: &Path, code: i32) -> Value {
@@ -153,6 +154,53 @@ fn entries_that_a_new_leader_has_replaced_are_left_out() {
     assert_eq!(list_changes(), ["set kept", "set later"]);
     let has_old_entry = |path: &PathBuf| find_last(&fs::read(path).expect("readable"), "replaced").is_some();
     assert!(list_segments(&data).iter().any(has_old_entry));
+}
+
+/// A server checks only the last batch of its log when it starts, and applies the others as they are.
+#[test]
+fn a_running_server_that_has_applied_a_damaged_entry_is_found() {
+    let cluster = consul(WITH_WAL, 3, &[]);
+    let judge = |options: &[&str]| {
+        let report = cluster.check(&[&["--only=log-store,data-divergence"], options].concat()).json();
+        ["log-store", "data-divergence"].map(|check| found(&report, check).join(","))
+    };
+    let client = Store::open(cluster.endpoints()[0]);
+    client.ask_consul("kv/limit", Some(b"amount-1000"));
+    client.fill("later");
+    assert_eq!(judge(&["--deep"]), ["", ""]);
+    let name = cluster.with_role("follower").remove(0);
+    let member =
+        cluster.endpoints().iter().position(|url| *url == cluster.endpoint_of(&name)).expect("a member");
+    cluster.lab("kill", &[&name]);
+    let segments = list_segments(&data_dir(&cluster, member));
+    let find_value = |path: &PathBuf| find_last(&fs::read(path).expect("readable"), "amount-1000");
+    let (segment, at) = segments.iter().find_map(|path| Some((path, find_value(path)?))).expect("the write");
+    change_file(segment, |bytes| bytes[at + 7] = b'9');
+    cluster.lab("start", &[&name]);
+    wait("the damage and its effect are found", || judge(&[]) == ["critical", "critical"]);
+
+    // The log no longer shows it, as after a snapshot.
+    change_file(segment, |bytes| bytes[at + 7] = b'1');
+    assert_eq!(judge(&["--deep"]), ["", "critical"]);
+    cluster.check(&["--deep", "--only=data-divergence"]).exits(2).prints(&[&name, "1 of its keys"]);
+    change_file(segment, |bytes| bytes[at + 7] = b'9');
+    // Consul 1.14 cannot hand over, so elections are repeated until it wins one.
+    while let Some(leader) = cluster.with_role("leader").pop().filter(|leader| *leader != name) {
+        cluster.lab("kill", &[&leader]);
+        cluster.wait_for_quorum_state("at-risk");
+        cluster.lab("start", &[&leader]);
+        cluster.wait_for_quorum_state("healthy");
+    }
+    let file = cluster.home.path("saved.snap");
+    cluster
+        .run(&["snapshot", "save", "--to", file.to_str().expect("UTF-8")])
+        .exits(0)
+        .says(&["different data"]);
+    let mut saved = Vec::new();
+    flate2::read::GzDecoder::new(fs::File::open(file).expect("a snapshot"))
+        .read_to_end(&mut saved)
+        .expect("an archive");
+    assert!(find_last(&saved, "amount-1000").is_some() && find_last(&saved, "amount-9000").is_none());
 }
 
 #[test]

@@ -1,7 +1,11 @@
 """What restarts, changes of members and recoveries must refuse on real Vault clusters."""
 
+import contextlib
 import json
 import shutil
+import threading
+from http.client import HTTPConnection
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from harness import VaultTest, is_openbao, until
 
@@ -140,6 +144,24 @@ class Guards(VaultTest):
         self.assert_whole()
 
 
+class Balancer(BaseHTTPRequestHandler):
+    """Leads to the active server, except that some requests for a snapshot get an old one, as from a standby of OpenBao."""
+
+    def do_GET(self):
+        if self.path.endswith("/raft/snapshot") and self.server.stale_answers > 0:
+            self.server.stale_answers -= 1
+            status, body = 200, self.server.stale
+        else:
+            with contextlib.closing(HTTPConnection(self.server.active.host, 8200)) as active:
+                active.request("GET", self.path, headers=dict(self.headers))
+                answer = active.getresponse()
+                status, body = answer.status, answer.read()
+        self.send_response_only(status)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+
 class Forks(VaultTest):
     """OpenBao differs from Vault here. `QUORATE_VAULT` chooses the program."""
 
@@ -162,11 +184,28 @@ class Forks(VaultTest):
         self.quorate("member", "replace", "n2", "--yes", codes=[4], says=refusal)
         self.lose_quorum([n3])
         self.quorate("recover", "run", "--yes", codes=[4], says=refusal)
+        self.quorate("recover", "run", "--yes", "--alone", codes=[4], says=refusal)
         self.assertFalse(n2.runs())
         # The survivor keeps its block: it starts with data.
         self.set_initialize_block(n2, False)
         self.quorate("recover", "run", "--yes")
         self.assert_whole()
+
+    def test_a_stale_snapshot_behind_a_load_balancer_is_not_saved(self):
+        self.start_cluster()
+        self.quorate("snapshot", "save", "--to", "old.snap")
+        self.write()
+        balancer = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), Balancer))
+        balancer.active, balancer.stale = self.find_active(), (self.dir / "old.snap").read_bytes()
+        threading.Thread(target=balancer.serve_forever, daemon=True).start()
+        self.addCleanup(balancer.shutdown)
+        save = ("snapshot", "save", f"vault://127.0.0.1:{balancer.server_port}", "--to", "new.snap")
+        balancer.stale_answers = 100
+        self.quorate(*save, codes=[2], says=["came from a standby"], VAULT_TOKEN=self.root)
+        self.assertFalse((self.dir / "new.snap").exists())
+        balancer.stale_answers = 2
+        self.quorate(*save, VAULT_TOKEN=self.root)
+        self.assertEqual(json.loads((self.dir / "new.snap.json").read_text())["behind_entries"], 0)
 
     def test_hidden_settings_are_a_hazard_also_if_no_server_answers(self):
         self.start_cluster(transit=True)

@@ -135,7 +135,7 @@ class Advice(VaultTest):
         self.administer("sys/storage/raft/remove-peer", {"server_id": "n3"})
         if is_openbao():
             # It does not learn of its removal, and goes on as a standby.
-            self.quorate("check", codes=(0, 1, 2), says=["n3 unlisted"])
+            self.quorate("check", codes=[2], says=["n3 unlisted", "data that no longer changes"])
         else:
             until("it knows", lambda: "vault is sealed" in (n3.dir / "log").read_text())
             self.quorate("inspect", str(n3.dir / "log"), codes=(1, 2), says=["quorate member add"])

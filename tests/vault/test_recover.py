@@ -123,7 +123,7 @@ class Recover(VaultTest):
         n1.kill()
         n2.kill()
         self.quorate(*RECOVER, codes=[4], says=["--assume-dead=n1,n2"])
-        self.quorate(*RECOVER, "--assume-dead=n1,n2")
+        self.quorate(*RECOVER, "--assume-dead=n1,n2", says=["To add n1, which the recovery left out", "quorate member add prod n1"])
         self.write()
         n1.start()
         until("it is unsealed", lambda: n1.ask("sys/leader"))

@@ -121,8 +121,18 @@ class ListedPorts(unittest.TestCase):
         self.quorate("member", "replace", "server.2", "--yes")
         self.assert_listening((1, 2, 3))
         self.run_shell("sh 2/stop; sh 3/stop; rm -r 2/data/version-2 3/data/version-2")
-        self.quorate("recover", "run", "--yes")
+        self.quorate("recover", "run", "--yes", "--accept=unproven-start")
         self.assert_listening((1, 2, 3))
+        self.assert_kept(3)
+
+    def test_a_host_that_was_installed_again_is_not_started_unseen(self):
+        self.run_shell("sh 3/stop; rm -r 3")
+        self.install(3, (3,))
+        wait("the others have a leader", lambda: self.check("prod")[0]["quorum"]["state"] == "at-risk")
+        replace = ("member", "replace", "server.3", "--yes")
+        self.quorate(*replace, codes=[4], says=["hazard unproven-start", "the zoo.cfg of server.3"])
+        self.list_members(3, (1, 2, 3))
+        self.quorate(*replace, "--accept=unproven-start")
         self.assert_kept(3)
 
     def test_a_new_server_that_lists_only_itself_is_not_started_unseen(self):
@@ -139,3 +149,10 @@ class ListedPorts(unittest.TestCase):
         self.quorate("recover", "resume", "--yes")
         self.assert_listening((1, 4, 5))
         self.assert_kept(4)
+
+    def test_a_retired_address_that_does_not_answer_is_unknown(self):
+        config, retired = self.dir / "quorate.toml", f'retired_endpoints.20270108t031502z-9f2c = ["{self.name_host(4)}:2181"]'
+        config.write_text(config.read_text().replace("\nendpoints =", f"\n{retired}\nendpoints ="))
+        self.quorate("check", "prod", "--only=split-brain", "--timeout=8s")
+        with socket.create_server((self.name_host(4), 2181)):
+            self.quorate("check", "prod", "--only=split-brain", "--timeout=8s", codes=[3], says=["the retired", "did not answer in time"])

@@ -284,14 +284,25 @@ impl Outcome {
     }
 
     pub fn with_problem(self, problem: Problem) -> Outcome {
-        let (mut problems, gaps) = match self {
+        let (mut problems, gaps) = self.into_parts();
+        problems.push(problem);
+        Outcome::Judged { problems, gaps }
+    }
+
+    /// Adds something that could not be read.
+    pub fn with_gap(self, missing: Reason, at_worst: Severity) -> Outcome {
+        let (problems, mut gaps) = self.into_parts();
+        gaps.push(Gap::new(None, missing, at_worst));
+        Outcome::Judged { problems, gaps }
+    }
+
+    fn into_parts(self) -> (Vec<Problem>, Vec<Gap>) {
+        match self {
             Outcome::Judged { problems, gaps } => (problems, gaps),
             Outcome::Clear(_) | Outcome::NothingToCheck(_) | Outcome::NotApplicable(_) => {
                 (Vec::new(), Vec::new())
             }
-        };
-        problems.push(problem);
-        Outcome::Judged { problems, gaps }
+        }
     }
 
     /// Without problems or gaps, a check that judged nothing does not apply.

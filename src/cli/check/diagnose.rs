@@ -158,6 +158,7 @@ pub(super) fn look_for_members_here(
         timeout,
         deep: false,
         for_checks: false,
+        is_poll: false,
         window: None,
         state_dir: None,
         now: context.now(),

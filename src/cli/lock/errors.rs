@@ -35,6 +35,7 @@ async fn find_wrong_setting(cluster: &LockCluster, context: &Context) -> Option<
         timeout: DIAGNOSIS_TIMEOUT,
         deep: false,
         for_checks: false,
+        is_poll: false,
         window: None,
         state_dir: None,
         now: context.now(),

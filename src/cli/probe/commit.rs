@@ -74,6 +74,7 @@ pub(super) fn run(args: &CommitArgs, context: &Context) -> Result<u8, Failure> {
         timeout: target.extend_timeout(OBSERVE_TIMEOUT),
         deep: false,
         for_checks: false,
+        is_poll: false,
         window: None,
         state_dir: None,
         now: context.now(),

@@ -24,7 +24,6 @@ use crate::recover::trial::{
 use crate::snapshot::{OpenError, OpenedBackup};
 use crate::target::Target;
 use crate::transport::Deadline;
-use crate::value::format_count;
 use std::cell::Cell;
 use std::path::Path;
 use std::time::Duration;
@@ -201,13 +200,17 @@ impl DrillContext<'_> {
         let (keys, position) = (read.keys.unwrap_or_default(), read.end.unwrap_or_default());
         // With another digest, the backup was found to be damaged before.
         let same = content.keys == keys && content.revision.cast_unsigned() == position;
-        let found = SnapshotContent::new(content.backend, position).position();
+        let found = SnapshotContent {
+            keys,
+            raft_index: content.raft_index,
+            ..SnapshotContent::new(content.backend, position)
+        };
         self.expect(
             "the backup is what its manifest says: digest, keys and position",
             same,
             format!(
-                "{} up to {found}, taken at {}, sha256 {}",
-                format_count(keys, "key"),
+                "{}, taken at {}, sha256 {}",
+                found.describe_position(),
                 manifest.taken_at,
                 content.sha256
             ),

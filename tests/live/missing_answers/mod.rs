@@ -77,8 +77,11 @@ impl Trial {
         }
         self.replay.lock().pages = pages;
         let now = self.replay.recorded_at.unwrap_or_else(jiff::Timestamp::now);
-        let options =
-            ObserveOptions { for_checks: true, ..ObserveOptions::for_one_look(Duration::from_secs(20), now) };
+        let options = ObserveOptions {
+            for_checks: true,
+            is_poll: false,
+            ..ObserveOptions::for_one_look(Duration::from_secs(20), now)
+        };
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
         let facts = runtime
             .block_on(async { open_backend(&self.target).expect("a backend").observe(&options).await });

@@ -133,6 +133,9 @@ pub struct SaveRun<'r> {
     pub lost_backup: Option<&'r str>,
 }
 
+/// Each attempt transfers a whole snapshot.
+const STALE_ATTEMPTS: u32 = 5;
+
 impl SaveRun<'_> {
     pub async fn save_snapshots(
         &self,
@@ -233,9 +236,14 @@ impl SaveRun<'_> {
         self.api.open_stream(&choice.member.endpoint, source, connect, self.options.idle).await
     }
 
-    /// Whether the data of one member is asked for, or there is no leader that could give more.
+    /// Whether the data of one member is asked for, or there is no leader that could give more, or the leader has wrong data.
     fn wants_own_data(&self) -> bool {
-        self.options.from.is_some() || self.options.all_members || !self.quorum.state.is_serving()
+        let is_leader_wrong =
+            self.quorum.leader.as_ref().is_some_and(|id| choose::is_outvoted(self.facts, id));
+        self.options.from.is_some()
+            || self.options.all_members
+            || !self.quorum.state.is_serving()
+            || is_leader_wrong
     }
 
     async fn receive(
@@ -264,20 +272,47 @@ impl SaveRun<'_> {
         }
     }
 
-    async fn save_member(
+    /// A load balancer can pass the request to a standby of OpenBao, which sends its own copy, however old that is.
+    async fn receive_fresh(
         &self,
         choice: &MemberChoice,
         mut source: OpenedSource,
+        dir: &Path,
+    ) -> Result<UnnamedSnapshot, Failure> {
+        let must_be_fresh = self.target.backend.profile().backups.needs_leader && !self.wants_own_data();
+        let mut attempts = 1;
+        loop {
+            self.watcher
+                .show(SaveEvent::Began { member: &choice.member, announced_bytes: source.announced_bytes() });
+            let mut update = |bytes, of| self.watcher.show(SaveEvent::Received { bytes, of });
+            let received = self.receive(&mut source, dir, &mut update).await;
+            self.watcher.show(SaveEvent::Ended);
+            let received = received.map_err(|error| self.save_failure(choice, error))?;
+            let stale =
+                received.content.raft_index.filter(|index| must_be_fresh && *index < choice.member.applied);
+            let Some(index) = stale else { return Ok(received) };
+            if attempts == STALE_ATTEMPTS {
+                let SnapshotCandidate { label, applied, .. } = &choice.member;
+                return Err(Failure::failed(format!(
+                    "each snapshot came from a standby: the last one ends at index {index}, but {label} is at {applied}; nothing was saved"
+                ))
+                .hint("give the addresses of the servers instead of a load balancer, or one that leads only to the active server"));
+            }
+            attempts += 1;
+            source =
+                self.open_source(choice).await.map_err(|trouble| self.stream_failure(choice, &trouble))?;
+        }
+    }
+
+    async fn save_member(
+        &self,
+        choice: &MemberChoice,
+        source: OpenedSource,
         place: &SnapshotDestination,
     ) -> Result<SavedSnapshot, Failure> {
         let taken_at = self.watcher.now();
         let began = Deadline::after(Duration::ZERO);
-        self.watcher
-            .show(SaveEvent::Began { member: &choice.member, announced_bytes: source.announced_bytes() });
-        let mut update = |bytes, of| self.watcher.show(SaveEvent::Received { bytes, of });
-        let received = self.receive(&mut source, place.directory(), &mut update).await;
-        self.watcher.show(SaveEvent::Ended);
-        let mut received = received.map_err(|error| self.save_failure(choice, error))?;
+        let mut received = self.receive_fresh(choice, source, place.directory()).await?;
         received.hand_to_owner(place.directory(), self.target);
         let landmarks = std::mem::take(&mut received.landmarks);
         let bytes = received.content.size_bytes;

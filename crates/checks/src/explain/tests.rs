@@ -251,3 +251,15 @@ fn faults_that_need_a_long_past_have_their_explanation() {
         assert_eq!(case.list_mechanisms(), [mechanism]);
     }
 }
+
+#[test]
+fn a_standby_that_begins_to_serve_reads_ends_no_takeover() {
+    let has_slow_takeover = |ends: &[i64]| {
+        let ends = ends.iter().map(|at| sign("takeover-ended", (*at, *at), 1, 0.0));
+        let signs = std::iter::once(sign("takeover-began", (-100, -100), 1, 0.0)).chain(ends).collect();
+        let answer = Case::default().logging("signs", signs).answer();
+        answer.harms.iter().any(|harm| harm.kind == HarmKind::SlowTakeover)
+    };
+    assert!(has_slow_takeover(&[-5]));
+    assert!(!has_slow_takeover(&[-99, -5]));
+}

@@ -6,7 +6,7 @@ pub(super) mod log;
 mod peers_file;
 mod remains;
 
-pub use log::{PlaybackEnding, play_back_log};
+pub use log::{PlaybackEnding, find_wal_damage, play_back_log};
 pub use peers_file::{read_node_id, read_peers_file, report_missing_data};
 pub use remains::{RaftLogFiles, find_sound_snapshot};
 

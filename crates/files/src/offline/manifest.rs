@@ -4,10 +4,10 @@ use super::lineage::Lineage;
 use super::origin::ClusterTraits;
 use crate::facts::{BackendKind, EtcdDatabase, SalvageMark, SnapshotSeal};
 use crate::format::sha256::Sha256;
-use crate::profile::Consensus;
+use crate::profile::{Consensus, SnapshotFormat};
 use crate::stored::{NewerFormat, StoredFormat};
 use crate::trust;
-use crate::value::format_hex;
+use crate::value::{format_count, format_hex};
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -205,6 +205,22 @@ pub fn format_position(backend: BackendKind, position: i64) -> String {
 }
 
 impl SnapshotContent {
+    /// Its position and the number of its keys, in the words of its system.
+    pub fn describe_position(&self) -> String {
+        let position = self.position();
+        let keys = self.keys;
+        match self.backend.profile().backups.format {
+            SnapshotFormat::Database => {
+                let index = self.raft_index.map_or_else(|| "unknown".to_owned(), |index| index.to_string());
+                format!("revision {position}, raft index {index}, {}", format_count(keys, "key"))
+            }
+            SnapshotFormat::ServerFiles => {
+                format!("zxid {position}, {} before its logs", format_count(keys, "node"))
+            }
+            SnapshotFormat::RaftArchive => format!("raft index {position}, {}", format_count(keys, "key")),
+        }
+    }
+
     pub fn from_etcd(database: &EtcdDatabase) -> SnapshotContent {
         SnapshotContent {
             backend: BackendKind::Etcd,

@@ -146,6 +146,9 @@ pub struct Member {
     /// Whether it answers and names the leader, but is known to fail the requests of its clients. It may still vote.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub fails_clients: bool,
+    /// Whether it answers ordinary reads from its own copy without asking a leader, as a standby of OpenBao does.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub reads_own_copy: bool,
     /// Failure domain, from the config file or from the node of its pod.
     pub zone: Option<String>,
     /// Server version, such as `3.6.16`.
@@ -283,6 +286,9 @@ pub struct CommonFacts {
     /// Servers at addresses of the config file that serve a cluster with another member list.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub foreign_servers: Vec<super::ForeignServer>,
+    /// Retired addresses that accept a connection and do not answer in time: a slow second cluster may serve there.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub silent_retired: Vec<String>,
     /// Where `members` came from; why it is empty otherwise.
     pub membership: Observed<MembershipSource>,
     /// Every list that was seen.

@@ -90,6 +90,20 @@ pub struct ConsulMember {
     pub anonymous: Observed<AnonymousAccess>,
     /// Requests that the token given may not make, with the permission that they need.
     pub denied: BTreeMap<String, Reason>,
+    /// Compared with `--deep`, and if the log of a server is damaged.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub keys: Option<Observed<ConsulKeyCopy>>,
+}
+
+/// How the keys of one server compare with those of the others. Neither names nor values are kept.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Default)]
+#[serde(default)]
+pub struct ConsulKeyCopy {
+    pub keys: u64,
+    /// Why some keys were not read.
+    pub unread: Option<Reason>,
+    /// The number of keys that differ, by the id of each server that was read.
+    pub differences: BTreeMap<String, u64>,
 }
 
 /// `Stats.raft` of `/v1/agent/self`.
@@ -371,6 +385,13 @@ impl ConsulFacts {
         common.answering_servers().filter_map(move |member| Some((member, self.find_answer(member)?)))
     }
 
+    /// Whether the keys of this server are those of a majority of the voters; `None` if they were not compared.
+    pub fn has_keys_of_majority(&self, member: &Member, common: &CommonFacts) -> Option<bool> {
+        let copy = self.find_answer(member)?.keys.as_ref()?.known()?;
+        let same = common.voters().filter(|voter| copy.differences.get(&voter.id) == Some(&0));
+        Some(same.count() >= crate::quorum::majority_size(common.voters().count()))
+    }
+
     /// What this member says itself. Copies of a server have its id, but not its address.
     pub fn find_answer(&self, member: &Member) -> Option<&ConsulMember> {
         let mut own = self.members.iter().filter(|native| !member.id.is_empty() && native.id == member.id);
@@ -414,6 +435,12 @@ impl RaftStats {
 }
 
 impl ConsulMetrics {
+    /// The failures that `raft_logstore.verification` has found in this interval.
+    pub fn count_checksum_failures(&self) -> u64 {
+        let names = ["read", "write"].map(|kind| format!("raft.logstore.verifier.{kind}_checksum_failures"));
+        names.iter().filter_map(|name| self.counters.get(name)).sum::<f64>() as u64
+    }
+
     /// Whether the server publishes the metrics of its Raft library. Even an idle one has some in every interval, so only then
     /// does a missing timer or counter mean that nothing has happened.
     pub fn has_raft(&self) -> bool {

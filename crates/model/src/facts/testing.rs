@@ -25,6 +25,7 @@ pub(crate) fn build_cluster(members: &str) -> CommonFacts {
         forming: None,
         relayed_leader: None,
         foreign_servers: Vec::new(),
+        silent_retired: Vec::new(),
         activity: None,
         workload: None,
         runs: Vec::new(),

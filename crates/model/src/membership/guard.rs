@@ -225,11 +225,15 @@ fn check_remove(
     let mut notes = describe_absent_voters(facts, Some(id));
     if !member.reachable && member.started {
         let trouble = member.trouble.as_ref().map_or("no-answer", |t| t.name());
-        notes.push(format!(
-            "{} does not answer ({trouble}). After removal it cannot rejoin with its old data: its replacement must \
-             start with an empty data directory.",
-            member.label()
-        ));
+        let afterwards = match facts.backend.profile().members.joining {
+            JoinMethod::ByGossip => {
+                "If its server is started after the removal, it joins again by itself: keep it stopped"
+            }
+            JoinMethod::AsLearner | JoinMethod::ByNumber | JoinMethod::ByRequest => {
+                "After removal it cannot rejoin with its old data: its replacement must start with an empty data directory"
+            }
+        };
+        notes.push(format!("{} does not answer ({trouble}). {afterwards}.", member.label()));
     }
     if member.voter && member.role == Role::Sealed {
         notes.push(format!(

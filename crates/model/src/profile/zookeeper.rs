@@ -77,7 +77,10 @@ pub(super) const PROFILE: Profile = Profile {
         after_removal: Some(
             "Its server keeps running and follows without a vote: stop it, and disable its service.",
         ),
-        serves_alone: ("lists no other server", "Write the `server.N` lines of the ensemble to"),
+        serves_alone: (
+            "lists no other server",
+            "Write the `server.N` lines of the ensemble to its `dynamicConfigFile` if it names one, and otherwise to",
+        ),
         stop_bootstrap: None,
         position: "zxid",
         restart_leader: "Restart it last: the other servers then elect a new leader.",

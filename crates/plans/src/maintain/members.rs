@@ -141,9 +141,9 @@ pub fn plan_joining(
     let outcome =
         |member: &Member| if is_old(member) { MemberOutcome::Rejoins } else { MemberOutcome::Unchanged };
     let place = (joining.name, &joining.machine.site);
-    let is_new = upkeep.facts.common.members.iter().all(|member| member.name != joining.name);
+    let is_new = |name: &str| upkeep.facts.common.members.iter().all(|member| member.name != name);
     let unproven_join =
-        find_unproven_join([place], upkeep.facts, None).or(find_unread_lists(is_new.then_some(place)));
+        find_unproven_join([place], upkeep.facts, None).or(find_unread_lists([place], is_new));
     let lost_writes = hazards::judge_old_data(joining.name, &joining.machine.site.start);
     let open_hazards =
         joining.find_unproven_id(upkeep.facts).into_iter().chain(unproven_join).chain(lost_writes).collect();

@@ -265,7 +265,7 @@ impl LiveDriver {
 
     /// Observes the cluster, but skips the facts that only checks read.
     pub(super) async fn observe_quorum(&self) -> Facts {
-        let options = ObserveOptions { for_checks: false, ..self.observe_options() };
+        let options = ObserveOptions { for_checks: false, is_poll: false, ..self.observe_options() };
         let mut facts = self.backend().observe(&options).await;
         quorum::mark_vouched_members(&mut facts);
         facts

@@ -4,7 +4,7 @@ use super::driver::LiveDriver;
 use super::operation::describe_sealed;
 use super::supervisor::Delay;
 use crate::error::{ErrorChain, format_err};
-use crate::facts::{CommonFacts, Facts, Member, Observed, Role};
+use crate::facts::{CommonFacts, Facts, Member, Observed, Role, TroubleKind};
 use crate::quorum;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -61,6 +61,13 @@ impl MemberRef {
             _ if !member.started => Err(Delay::Surprise(format_err!("{name} has never started"))),
             Some(trouble) if trouble.is_defragmenting() => {
                 Err(Delay::Expected(format_err!("{name} is being defragmented")))
+            }
+            // Their names alone do not tell what to do.
+            Some(trouble)
+                if !member.reachable
+                    && matches!(trouble.kind, TroubleKind::WrongService | TroubleKind::AddressUnknown) =>
+            {
+                Err(Delay::Surprise(format_err!("{name} does not answer: {}", trouble.detail)))
             }
             Some(trouble) if !member.reachable => {
                 Err(Delay::Surprise(format_err!("{name} does not answer ({})", trouble.name())))

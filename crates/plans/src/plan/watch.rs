@@ -45,9 +45,15 @@ impl LiveDriver {
     async fn watch_quorum(&self, holds_unchanged_member: bool) -> Infallible {
         self.needs_member_back.set(holds_unchanged_member && self.has_lost_quorum.get());
         let mut election: Option<Deadline> = None;
+        let mut has_named_standalone = false;
         loop {
             diagnostic::pause(WATCH_INTERVAL).await;
             let facts = self.observe_quorum().await;
+            if let Some(why) = explain_standalone(&facts).filter(|_| facts.common.members.len() > 1)
+                && !std::mem::replace(&mut has_named_standalone, true)
+            {
+                self.notify(&why);
+            }
             let Some(why) = explain_lost_quorum(&facts) else {
                 election = None;
                 if quorum::assess_quorum(&facts.common).state.is_serving()

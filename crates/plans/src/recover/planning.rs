@@ -32,7 +32,15 @@ pub struct Surroundings<'a> {
 }
 
 pub fn observe_options(state_dir: Option<PathBuf>, now: Timestamp) -> ObserveOptions {
-    ObserveOptions { timeout: QUERY_TIMEOUT, deep: false, for_checks: false, window: None, state_dir, now }
+    ObserveOptions {
+        timeout: QUERY_TIMEOUT,
+        deep: false,
+        for_checks: false,
+        is_poll: false,
+        window: None,
+        state_dir,
+        now,
+    }
 }
 
 /// Time for one look at the cluster: what is slow must not be taken for lost.

@@ -148,20 +148,24 @@ pub(crate) fn check_joins_when_empty<'a>(
     )
 }
 
-/// With auto-unseal, OpenBao runs its `initialize` blocks at once, before a run can look at the process. `data` tells
-/// the product if no server answers.
+/// Whether the servers may be of OpenBao with auto-unseal. `data` tells the product if no server answers.
+pub(crate) fn can_initialize(facts: &Facts, data: Option<&VaultData>) -> bool {
+    let Some(vault) = facts.native.vault() else { return false };
+    let is_unknown = facts.common.reachable_members().next().is_none() && data.is_none();
+    is_unknown
+        || vault.servers.iter().any(|server| server.is_openbao() && server.seal.is_automatic)
+        || data.is_some_and(|data| {
+            data.is_of_openbao && data.seal.as_ref().is_some_and(StoredSeal::is_automatic)
+        })
+}
+
+/// With auto-unseal, OpenBao runs its `initialize` blocks at once, before a run can look at the process.
 pub(crate) fn find_unproven_join<'a>(
     members: impl IntoIterator<Item = (&'a str, &'a Site)>,
     facts: &Facts,
     data: Option<&VaultData>,
 ) -> Option<Hazard> {
-    let servers = &facts.native.vault()?.servers;
-    let is_unknown = facts.common.reachable_members().next().is_none() && data.is_none();
-    let can_initialize = is_unknown
-        || servers.iter().any(|server| server.is_openbao() && server.seal.is_automatic)
-        || data.is_some_and(|data| {
-            data.is_of_openbao && data.seal.as_ref().is_some_and(StoredSeal::is_automatic)
-        });
+    let can_initialize = can_initialize(facts, data);
     let unread = members.into_iter().filter(|(_, site)| can_initialize && site.bootstraps_alone().is_none());
     let names: Vec<&str> = unread.map(|(name, _)| name).collect();
     (!names.is_empty()).then(|| {
@@ -174,24 +178,29 @@ pub(crate) fn find_unproven_join<'a>(
     })
 }
 
-/// `members` are new to a ZooKeeper ensemble. A server that lists no other one serves alone, and acknowledges writes that are lost.
+/// `members` join a ZooKeeper ensemble. A server that lists no other one serves alone, and acknowledges writes that are lost.
+/// A host without data may have been installed again, so it counts as new.
 pub(crate) fn find_unread_lists<'a>(
     members: impl IntoIterator<Item = (&'a str, &'a Site)>,
+    is_new: impl Fn(&'a str) -> bool,
 ) -> Option<Hazard> {
     let unread = members.into_iter().filter_map(|(name, site)| {
         let has_own_list = site.backend.profile().members.has_own_lists && !site.is_container();
-        let why = site.zookeeper.config.reason().filter(|_| has_own_list)?;
+        let is_of_lab =
+            matches!(&site.service.manager, ServiceManager::Commands(lines) if lines.starts_lab_server());
+        let is_empty = site.start.has_data.known() == Some(&false) && !is_of_lab;
+        let why = site.zookeeper.config.reason().filter(|_| has_own_list && (is_empty || is_new(name)))?;
         Some(format!("the zoo.cfg of {name} is not known: {why}"))
     });
     let unread: Vec<String> = unread.collect();
     (!unread.is_empty()).then(|| {
         Hazard::new(
             HazardName::UnprovenStart,
-            "a new server that does not list the others serves alone, and the writes that it accepts are lost",
+            "an empty server that does not list the others serves alone, and the writes that it accepts are lost",
             unread.join("; "),
             Advice::by_hand(
-                "Let its `service` start it with `zkServer.sh start FILE`, or with systemd. Otherwise write the `server.N` lines \
-                 of all members to its zoo.cfg, and accept the hazard then.",
+                "Let its `service` start it with `zkServer.sh start FILE`, or with systemd. Otherwise make sure that its zoo.cfg has \
+                 the `server.N` lines of all members, in its `dynamicConfigFile` if it names one, and accept the hazard then.",
             ),
         )
     })

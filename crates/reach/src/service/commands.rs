@@ -55,6 +55,11 @@ impl Declared for CommandLines {
 }
 
 impl CommandLines {
+    /// Whether they are those of `quorate lab`, which writes the settings of its servers itself.
+    pub fn starts_lab_server(&self) -> bool {
+        self.start.contains(" lab start --dir ")
+    }
+
     /// The file to which the start command redirects its output.
     fn find_output(&self) -> Option<&Path> {
         let files = self

@@ -294,6 +294,7 @@ impl Connection {
             forming: None,
             relayed_leader: None,
             foreign_servers: Vec::new(),
+            silent_retired: Vec::new(),
             activity: None,
             workload: None,
             runs: Vec::new(),

@@ -58,6 +58,8 @@ pub struct ObserveOptions {
     /// Also read what only checks use: the gossip keys of Consul, which takes up to 300 ms, the hashes of etcd members that may
     /// have started on empty volumes, and whether another ZooKeeper server answers at the address of one that does not serve.
     pub for_checks: bool,
+    /// One of many looks in a row, as while a run waits. It reads neither the log nor the keys of Consul.
+    pub is_poll: bool,
     /// Time between two readings of the metrics; `None` for one reading.
     pub window: Option<Duration>,
     /// Directory for the last run; `None` saves nothing.
@@ -69,7 +71,15 @@ pub struct ObserveOptions {
 impl ObserveOptions {
     /// For a command that only needs the members and their positions. Nothing is remembered.
     pub fn for_one_look(timeout: Duration, now: jiff::Timestamp) -> ObserveOptions {
-        ObserveOptions { timeout, deep: false, for_checks: false, window: None, state_dir: None, now }
+        ObserveOptions {
+            timeout,
+            deep: false,
+            for_checks: false,
+            is_poll: false,
+            window: None,
+            state_dir: None,
+            now,
+        }
     }
 }
 

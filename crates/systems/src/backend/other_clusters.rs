@@ -7,7 +7,9 @@
 use super::ObserveOptions;
 use super::connection::Connection;
 use crate::copies::{DataCopy, Kinship, relate};
-use crate::facts::{CommonFacts, Facts, ForeignServer, Landmarks, Member, NativeFacts, SampleLimits};
+use crate::facts::{
+    CommonFacts, Facts, ForeignServer, Landmarks, Member, NativeFacts, SampleLimits, Trouble, TroubleKind,
+};
 use crate::format::landmarks::{is_birth, mark_birth};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
@@ -46,8 +48,12 @@ pub(crate) trait LeaderSource {
 
     fn parse_endpoint(&self, endpoint: &str) -> Option<Address>;
 
-    /// `None` without an answer or a leader, and for a server that its package has started and that no client has used.
-    async fn ask_for_leader(&self, address: &Address, deadline: Deadline) -> Option<ReportedLeader>;
+    /// `None` without a leader, and for a server that its package has started and that no client has used.
+    async fn ask_for_leader(
+        &self,
+        address: &Address,
+        deadline: Deadline,
+    ) -> Result<Option<ReportedLeader>, Trouble>;
 }
 
 struct LeaderSighting {
@@ -67,7 +73,7 @@ pub(crate) async fn observe_with_other_clusters(
     let retired = target.retired_endpoints.iter().filter(|_| target.seeks_other_clusters);
     let retired = retired.map(|url| ForeignServer { is_retired: true, ..to_server(url, None) });
     let retired = ask_servers(source, retired.collect(), options, deadline);
-    let (mut facts, mut seen) = tokio::join!(Box::pin(observation), Box::pin(retired));
+    let (mut facts, (mut seen, mut silent)) = tokio::join!(Box::pin(observation), Box::pin(retired));
     if target.seeks_other_clusters {
         let common = &facts.common;
         let is_open = |server: &ForeignServer| is_unexplained(source, server, common);
@@ -81,10 +87,12 @@ pub(crate) async fn observe_with_other_clusters(
             |server: &ForeignServer| !target.retired_endpoints.iter().any(|url| is_at(source, server, url));
         let others = declared.chain(given).filter(is_new).filter(is_open).collect();
         seen.retain(|sighting| is_open(&sighting.server));
-        seen.extend(Box::pin(ask_servers(source, others, options, deadline)).await);
+        seen.extend(Box::pin(ask_servers(source, others, options, deadline)).await.0);
+        silent.retain(is_open);
         let (sealed, seen): (Vec<_>, Vec<_>) =
             seen.into_iter().partition(|sighting| sighting.leader.is_sealed);
         facts.common.foreign_servers = select_foreign(&seen, common);
+        facts.common.silent_retired = silent.into_iter().map(|server| server.endpoint).collect();
         if let NativeFacts::Vault(vault) = &mut facts.native {
             let retired =
                 sealed.into_iter().map(|sighting| sighting.server).filter(|server| server.is_retired);
@@ -119,13 +127,13 @@ fn is_unexplained(source: &impl LeaderSource, server: &ForeignServer, common: &C
     !has_other_id && (is_unlisted(source, server, common) || common.members.is_empty() && !is_silent)
 }
 
-/// Asks each address only once.
+/// Asks each address only once. Also returns the servers that accept the connection and do not answer in time.
 async fn ask_servers(
     source: &impl LeaderSource,
     servers: Vec<ForeignServer>,
     options: &ObserveOptions,
     deadline: Deadline,
-) -> Vec<LeaderSighting> {
+) -> (Vec<LeaderSighting>, Vec<ForeignServer>) {
     let mut asked = BTreeSet::new();
     let servers =
         servers.into_iter().filter_map(|server| Some((source.parse_endpoint(&server.endpoint)?, server)));
@@ -139,11 +147,19 @@ async fn ask_servers(
         };
         let leader = tokio::select! {
             leader = source.ask_for_leader(&address, deadline) => leader,
-            true = is_off => None,
+            true = is_off => Ok(None),
         };
-        leader.map(|leader| LeaderSighting { server, leader })
+        (server, leader)
     });
-    join_all(answers).await.into_iter().flatten().collect()
+    let (mut seen, mut silent) = (Vec::new(), Vec::new());
+    for (server, leader) in join_all(answers).await {
+        match leader {
+            Ok(Some(leader)) => seen.push(LeaderSighting { server, leader }),
+            Err(trouble) if trouble.kind == TroubleKind::NoAnswer => silent.push(server),
+            Ok(None) | Err(_) => {}
+        }
+    }
+    (seen, silent)
 }
 
 fn select_foreign(seen: &[LeaderSighting], common: &CommonFacts) -> Vec<ForeignServer> {

@@ -75,6 +75,7 @@ pub fn rank_candidates(facts: &Facts) -> Result<Vec<SnapshotCandidate>, ChooseEr
         let behind = if behind <= tolerance { 0 } else { behind };
         let newer = u64::MAX - candidate.revision;
         (
+            is_outvoted(facts, &candidate.id),
             behind,
             role_preference(facts.common.backend, candidate.role),
             if serves { 0 } else { newer },
@@ -82,6 +83,14 @@ pub fn rank_candidates(facts: &Facts) -> Result<Vec<SnapshotCandidate>, ChooseEr
         )
     });
     Ok(found)
+}
+
+/// Whether a majority of Consul's servers is known to have other keys than this one.
+pub(super) fn is_outvoted(facts: &Facts, id: &str) -> bool {
+    let (Some(consul), common) = (facts.native.consul(), &facts.common) else { return false };
+    let agrees = |member: &Member| consul.has_keys_of_majority(member, common);
+    common.find_member(id).and_then(agrees) == Some(false)
+        && common.members.iter().any(|other| agrees(other) == Some(true))
 }
 
 fn responding_candidates(facts: &Facts) -> Vec<SnapshotCandidate> {
@@ -196,6 +205,9 @@ pub fn choose_member(facts: &Facts, from: Option<&str>) -> Result<MemberChoice, 
     let Some(member) = found.first().cloned() else { return Err(ChooseError::NoMemberAnswers(Vec::new())) };
     let behind = newest - member.applied;
     let why = match (found.len(), member.role) {
+        _ if found.iter().any(|other| other.role == Role::Leader && is_outvoted(facts, &other.id)) => {
+            "it has the keys of the majority, and the leader does not".to_owned()
+        }
         (_, Role::Leader) if facts.common.backend.profile().backups.prefers_leader => {
             "the leader, which has every acknowledged write".to_owned()
         }

@@ -1,7 +1,7 @@
 use super::wal_fsync::SLOW_LOG_DISK;
 use crate::checks::consul_helpers::{counter, need_raft_metrics, recreate_if_others_serve};
-use crate::facts::{CommonFacts, ConsulFacts, ConsulLocalFacts, ConsulMetrics};
-use crate::finding::{Check, Family, Fix, Outcome, Problem, Rule, Severity, Value, each_member};
+use crate::facts::{CommonFacts, ConsulFacts, ConsulLocalFacts, ConsulMetrics, Reason};
+use crate::finding::{Check, Family, Fix, Outcome, Problem, Prohibition, Rule, Severity, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
 const BATCH_WARN: Threshold = Threshold {
@@ -50,7 +50,7 @@ pub(super) const CHECK: Check = Check {
     sources: &[
         "Consul telemetry reference: consul.raft.boltdb.*, consul.raft.logstore.verifier.*, consul.raft.wal.*",
         "Consul agent/consul/server.go setupRaft: when raft.db exists, the WAL is not used",
-        "files are read on members with host = { local = true } in the config file",
+        "files are read on members with host = { local = true } in the config file; a large WAL with --deep",
     ],
     rules: &[Rule::Consul {
         judge,
@@ -65,6 +65,18 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome 
         let recreate_log = recreate_if_others_serve(facts, member, RECREATE_LOG);
         if let Some(local) = native.here.known() {
             tally.add_problems(raft_file_problems(local, metrics, policy, recreate_log));
+            let damage = local.wal.as_ref().and_then(|wal| wal.damage.as_ref());
+            let what = "whether its log is undamaged";
+            if let Some(Some(damage)) = damage.and_then(|damage| tally.need(what, damage, Severity::Info)) {
+                let message = "its log is damaged: {damage}. A server that starts with such a log can apply wrong values";
+                let problem = Problem::new(Severity::Critical, message).with_value("damage", damage.as_str());
+                tally
+                    .add_problem(problem.with_remedy(recreate_log).with_prohibitions([Prohibition::Restart]));
+            }
+        }
+        let store = native.settings.known().and_then(|settings| settings.log_store.as_deref());
+        if let Some(why) = native.here.reason().filter(|_| store.is_some_and(|store| store != "boltdb")) {
+            tally.add_gap_out_of_sight(Reason::about("whether its log is undamaged", why), Severity::Info);
         }
         if let Some(metrics) = metrics {
             tally.add_problems(metrics_problems(metrics, policy, recreate_log));
@@ -87,8 +99,7 @@ fn metrics_problems(metrics: &ConsulMetrics, policy: &Policy, recreate_log: Fix)
         let remedy = Fix::new("Check for leader changes: `quorate check --only leader-churn`.");
         problems.push(Problem::new(Severity::Info, message).with_value("cut", cut).with_remedy(remedy));
     }
-    let failures = counter(metrics, "raft.logstore.verifier.read_checksum_failures")
-        + counter(metrics, "raft.logstore.verifier.write_checksum_failures");
+    let failures = metrics.count_checksum_failures();
     if failures > 0 {
         let message =
             "{failures} checksum failures in its log: entries were damaged on the disk or in transit";
@@ -187,8 +198,8 @@ fn size_spread_problem(consul: &ConsulFacts, facts: &CommonFacts, policy: &Polic
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::checks::testing::{assert_problems, consul_cluster, metric_sample};
-    use crate::facts::ConsulWalDir;
+    use crate::checks::testing::{assert_problems, assert_unknown, consul_cluster, metric_sample};
+    use crate::facts::{ConsulWalDir, Observed};
 
     #[test]
     fn two_log_stores_and_large_files() {
@@ -198,7 +209,8 @@ mod tests {
         assert_problems(&CHECK, &sample, &[]);
         sample.consul_local_mut("n2").wal = Some(ConsulWalDir { segments: 1, ..ConsulWalDir::default() });
         assert_problems(&CHECK, &sample, &[Severity::Warning]);
-        sample.consul_local_mut("n2").wal = Some(ConsulWalDir { segments: 1, written: 1, bytes: 4096 });
+        sample.consul_local_mut("n2").wal =
+            Some(ConsulWalDir { segments: 1, written: 1, bytes: 4096, damage: None });
         assert_problems(&CHECK, &sample, &[Severity::Critical]);
         (sample.consul_local_mut("n2").wal, sample.consul_local_mut("n2").raft_db) = (None, Some(600 << 20));
         assert_problems(&CHECK, &sample, &[Severity::Warning]);
@@ -209,6 +221,28 @@ mod tests {
         let mut cut = consul_cluster(3);
         cut.consul_metrics_mut("n1").counters.insert("raft.wal.tail_truncations".into(), 3.0);
         assert_problems(&CHECK, &cut, &[Severity::Info]);
+    }
+
+    #[test]
+    fn the_wal_of_a_running_server_is_judged() {
+        let with_damage = |damage| {
+            let mut sample = consul_cluster(3);
+            let local = sample.consul_local_mut("n2");
+            (local.raft_db, local.wal) =
+                (None, Some(ConsulWalDir { damage: Some(damage), ..ConsulWalDir::default() }));
+            sample
+        };
+        assert_problems(&CHECK, &with_damage(Observed::Known(None)), &[]);
+        assert_problems(
+            &CHECK,
+            &with_damage(Observed::Known(Some("a wrong checksum".into()))),
+            &[Severity::Critical],
+        );
+        assert_unknown(&CHECK, &with_damage(Observed::unknown("too large")), Severity::Info);
+        let mut elsewhere = consul_cluster(3);
+        elsewhere.consul_settings_mut("n2").log_store = Some("wal".into());
+        elsewhere.consul_member_mut("n2").here = Observed::unknown("its disk cannot be seen from here");
+        assert_unknown(&CHECK, &elsewhere, Severity::Info);
     }
 
     #[test]

@@ -99,6 +99,10 @@ const STOP_UNLISTED_SERVER: Fix = Fix::changing_members(
                         If it should be a member, check its log to see why it does not join.",
 );
 
+const STOP_STALE_SERVER: Fix = Fix::changing_members(
+    "Stop it now. To make it a member again, run `quorate member add TARGET NAME`: that sets its old data aside.",
+);
+
 fn not_a_member_problem(url: &str) -> Problem {
     let message = "the server at {url} is not a member: it was removed, or has never joined";
     Problem::new(Severity::Warning, message).with_value("url", url).with_remedy(STOP_UNLISTED_SERVER)
@@ -128,6 +132,13 @@ const CORRECT_LISTS: Fix = Fix::changing_members(
 
 fn unlisted_problem(facts: &CommonFacts, server: &Member) -> Problem {
     let url = server.endpoint.clone().unwrap_or_default();
+    if server.reads_own_copy {
+        let message =
+            "the server at {url} is not a member, and answers reads with data that no longer changes";
+        return Problem::new(Severity::Critical, message)
+            .with_value("url", url)
+            .with_remedy(STOP_STALE_SERVER);
+    }
     let leader = server.leader.known().and_then(|leader| facts.find_member(leader.as_deref()?));
     let Some(leader) = leader else {
         let problem = not_a_member_problem(&url);

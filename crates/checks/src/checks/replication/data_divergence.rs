@@ -1,3 +1,4 @@
+use super::consul_copies::{COMPARE_CONSUL_COPIES, judge_consul};
 use super::copies::{COMPARE_ETCD_COPIES, KEEP_COPIES, describe_copy, join_copies};
 use crate::checks::NEEDS_DEEP;
 use crate::checks::zookeeper_helpers::{each_server_with_metrics, need_metric};
@@ -19,12 +20,14 @@ pub(super) const CHECK: Check = Check {
     thresholds: &[],
     sources: &[
         "ZooKeeper mntr: digest_mismatches_count",
+        "Consul: /v1/kv/?keys&stale and /v1/txn?stale of each server",
         "https://etcd.io/docs/v3.6/op-guide/data_corruption/",
         "etcd server/etcdserver/corrupt.go: hashes can be compared only at the same revision and compaction \
          revision",
     ],
     rules: &[
         Rule::Etcd { judge, remedy: COMPARE_ETCD_COPIES },
+        Rule::Consul { judge: judge_consul, remedy: COMPARE_CONSUL_COPIES },
         Rule::Zookeeper {
             judge: judge_zookeeper,
             remedy: Fix::changing_members(

@@ -1,5 +1,6 @@
 //! Replication lag, different data, changes of leader.
 
+mod consul_copies;
 mod copies;
 mod data_divergence;
 mod election_time;

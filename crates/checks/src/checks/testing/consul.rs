@@ -36,6 +36,7 @@ pub fn consul_cluster(n: usize) -> TestFacts {
     let members = ids
         .iter()
         .map(|id| ConsulMember {
+            keys: None,
             id: id.clone(),
             name: format!("n{id}"),
             endpoint: format!("https://10.0.0.{id}:8501"),

@@ -70,6 +70,7 @@ pub fn zookeeper_ensemble(n: usize) -> TestFacts {
             forming: None,
             relayed_leader: None,
             foreign_servers: Vec::new(),
+            silent_retired: Vec::new(),
             activity: None,
             workload: None,
             runs: Vec::new(),

@@ -5,7 +5,9 @@ use super::super::recognise::{
     Unrecognised, is_raft_log_store, list_names, unexpected_content, unreadable_path,
 };
 use super::super::vault::find_data_dir;
-use crate::facts::{ConsulDataDir, ConsulFiles, ConsulFilesKind, ConsulLog, ConsulLogStore, Reason};
+use crate::facts::{
+    ConsulDataDir, ConsulFiles, ConsulFilesKind, ConsulLog, ConsulLogStore, Observed, Reason,
+};
 use crate::files::{ConsulLogFiles, FileSource};
 use crate::format::consul::{ConsulEntry, LogStore, is_segment_name, play_back_entries, read_log_store};
 use crate::format::source::{Damage, Damages, Location, Source};
@@ -27,6 +29,16 @@ pub(super) fn read_single_log(
     let log = read_log(store, database, 0, facts, damages);
     let holder = name_lock_holder(database, facts);
     facts.data_dir = Some(ConsulDataDir { holder, log, ..ConsulDataDir::default() });
+}
+
+/// The first damage in the WAL of a server that may run. `raft`: that folder of its data directory.
+pub fn find_wal_damage(raft: &Path) -> Observed<Option<String>> {
+    let (store, mut facts, mut damages) = (ConsulLogStore::Wal, ConsulFiles::default(), Damages::default());
+    read_log(store, &raft.join(store.database_path()), u64::MAX, &mut facts, &mut damages);
+    match facts.unread.into_iter().next() {
+        Some(why) => Observed::unknown(why),
+        None => Observed::Known(damages.first.first().map(Damage::to_string)),
+    }
 }
 
 /// What [`play_back_log`] could not read.

@@ -35,6 +35,9 @@ pub struct ConsulWalDir {
     pub written: u64,
     /// Bytes that they take; each is allocated ahead.
     pub bytes: u64,
+    /// What is wrong with the segments; `None` if the server does not use them, and in a poll.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub damage: Option<Observed<Option<String>>>,
 }
 
 /// Raft's own snapshots, of which it keeps two.

@@ -176,6 +176,7 @@ impl Facts {
                 forming: None,
                 relayed_leader: None,
                 foreign_servers: Vec::new(),
+                silent_retired: Vec::new(),
                 activity: None,
                 workload: None,
                 runs: Vec::new(),

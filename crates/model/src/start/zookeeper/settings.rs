@@ -53,7 +53,12 @@ pub fn find_start_refusals(files: &ZookeeperStartFiles) -> Vec<StartRefusal> {
 
 /// The first of those that holds whatever data and member list the server has.
 pub fn find_invalid_value(files: &ZookeeperStartFiles) -> Option<StartRefusal> {
-    StartSettings { files }.check_values().into_iter().next()
+    let settings = StartSettings { files };
+    settings.check_values().into_iter().next().or_else(|| settings.find_misplaced_line())
+}
+
+fn is_of_member_list(key: &str) -> bool {
+    ["server.", "group", "weight"].iter().any(|of| key.starts_with(of))
 }
 
 /// A value of `electionAlg` with which servers from 3.6 on do not start. Until 3.5 it was only deprecated.
@@ -192,16 +197,17 @@ impl StartSettings<'_> {
         }
     }
 
+    fn find_misplaced_line(&self) -> Option<StartRefusal> {
+        let key = self.files.file.keys().find(|key| self.has_dynamic_file() && is_of_member_list(key))?;
+        Some(refuse(format!("{key} is only allowed in the dynamic file")))
+    }
+
     fn check_dynamic_file(&self) -> Vec<StartRefusal> {
         let mut refusals = Vec::new();
         if !self.has_dynamic_file() {
             return refusals;
         }
-        let belongs_there =
-            |key: &&String| ["server.", "group", "weight"].iter().any(|of| key.starts_with(of));
-        if let Some(key) = self.files.file.keys().find(belongs_there) {
-            refusals.push(refuse(format!("{key} is only allowed in the dynamic file")));
-        }
+        refusals.extend(self.find_misplaced_line());
         match &self.files.dynamic {
             None => refusals.push(StartRefusal::new("dynamicConfigFile", "it cannot be read")),
             Some(lines) if lines.contains_key("version") => {
@@ -209,7 +215,7 @@ impl StartSettings<'_> {
                 refusals.push(StartRefusal::new("dynamicConfigFile", what));
             }
             Some(lines) => {
-                refusals.extend(lines.keys().find(|key| !belongs_there(key)).map(|key| {
+                refusals.extend(lines.keys().find(|key| !is_of_member_list(key)).map(|key| {
                     StartRefusal::new("dynamicConfigFile", format!("{key} is not allowed in it"))
                 }));
             }

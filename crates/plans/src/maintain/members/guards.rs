@@ -1,11 +1,13 @@
 //! Places at which a new member would harm another one, or could not join.
 
 use super::{Joining, Machine};
+use crate::backend::zookeeper::server_line::ServerLine;
 use crate::facts::{Member, Observed, Reason, StartMounts};
 use crate::maintain::Upkeep;
 use crate::plan::Ownership;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::profile::{JoinMethod, LogFormat};
+use crate::site::ServerConfig;
 use crate::site::Site;
 use crate::site::declarations::{check_data_dir, check_service, check_service_is_own};
 use crate::site::startable::{check_joins_when_empty, check_mount_owners, check_startable};
@@ -161,16 +163,42 @@ impl Joining<'_> {
         if listed.contains_key(id)
             && voters.filter(|voter| voter.id != id).all(|voter| listed.contains_key(&voter.id))
         {
-            return Ok(());
+            let others =
+                listed.keys().filter(|other| *other != id).filter_map(|other| config.parse_line(other));
+            return self.check_ports(config, &others.collect::<Vec<_>>());
         }
         refuse(
             format!(
                 "the member list of {name} lacks its own line, or that of a voter: it could serve apart from them"
             ),
             format!(
-                "Write the `server.N` lines of the ensemble, and its own, to {} on {}.",
+                "Write the `server.N` lines of the ensemble, and its own, to the `dynamicConfigFile` of {} on {}, or to that file itself if it names none.",
                 config.path.display(),
                 site.host
+            ),
+        )
+    }
+
+    /// A new number gets the kinds of ports that most servers have, and its server then closes the others.
+    fn check_ports(&self, config: &ServerConfig, others: &[ServerLine]) -> Result<(), Refusal> {
+        let own = self
+            .server_id
+            .filter(|id| self.old.is_none_or(|old| old.id != *id))
+            .and_then(|id| config.parse_line(id));
+        let Some((own, usual)) = own.zip(ServerLine::find_usual(others.iter())) else { return Ok(()) };
+        let mut kinds = own.list_port_kinds().into_iter().zip(usual.list_port_kinds());
+        if !kinds.any(|(has, gets)| has && !gets) {
+            return Ok(());
+        }
+        refuse(
+            format!(
+                "{} would close a client port: its line has one that most servers lack, and it gets their ports",
+                self.name
+            ),
+            format!(
+                "Give its line the ports of the others in the list of {} on {}. Add the port afterwards with `reconfig -add` of zkCli.sh.",
+                config.path.display(),
+                self.machine.site.host
             ),
         )
     }

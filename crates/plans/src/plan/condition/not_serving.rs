@@ -91,6 +91,7 @@ mod tests {
                 forming: None,
                 relayed_leader: None,
                 foreign_servers: Vec::new(),
+                silent_retired: Vec::new(),
                 activity: None,
                 workload: None,
                 runs: Vec::new(),

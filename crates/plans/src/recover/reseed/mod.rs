@@ -156,8 +156,7 @@ impl ReseedChoice<'_> {
         let is_new =
             |name| self.destination.find_place(name).is_none_or(|place| place.change == PlaceChange::New);
         let joiners = self.joiners.iter().map(|(member, site)| (member.name.as_str(), *site));
-        plan.open_hazards
-            .extend(find_unread_lists(joiners.filter(|(name, _)| self.voters > 1 && is_new(name))));
+        plan.open_hazards.extend(find_unread_lists(joiners.filter(|_| self.voters > 1), is_new));
         liveness::judge_unread_probes(self.situation, plan);
     }
 

@@ -56,7 +56,7 @@ impl ServerConfig {
         Some(list.filter(|line| read_key(line) == Some(format!("server.{id}"))).last()?.to_portable_text())
     }
 
-    fn parse_line(&self, id: &str) -> Option<ServerLine> {
+    pub(crate) fn parse_line(&self, id: &str) -> Option<ServerLine> {
         let list = list_settings(self.dynamic.as_deref().unwrap_or(&self.text));
         list.filter(|(key, _)| *key == format!("server.{id}"))
             .last()

@@ -75,6 +75,7 @@ pub(crate) fn sample_situation() -> Situation {
                 forming: None,
                 relayed_leader: None,
                 foreign_servers: Vec::new(),
+                silent_retired: Vec::new(),
                 activity: None,
                 workload: None,
                 runs: Vec::new(),

@@ -7,7 +7,9 @@ use super::main_cluster::{MainCluster, choose_main_cluster};
 use super::response::MemberStatus;
 use super::responses::Responses;
 use super::shared_queries::SharedQueries;
-use super::{Consul, client_agent, forming, listeners, local, merge, parse_address, query, rpc_port};
+use super::{
+    Consul, client_agent, forming, key_copies, listeners, local, merge, parse_address, query, rpc_port,
+};
 use crate::backend::ObserveOptions;
 use crate::backend::last_run::LastRun;
 use crate::facts::{EndpointOrigin, Facts, GossipServer, RaftServer};
@@ -132,6 +134,10 @@ pub(super) async fn observe_cluster(consul: &Consul, options: &ObserveOptions) -
     }
     drop((statuses, details, rpc_ports, sockets));
     responses.local = local::read_local_facts(consul, &responses.statuses, options, deadline).await;
+    if !options.is_poll && (options.deep || key_copies::suspects_damage(&responses)) {
+        responses.keys =
+            key_copies::compare_keys(consul, http, &responses, Deadline::after(options.timeout)).await;
+    }
     merge::merge_facts(consul, options, responses, last, deadline.elapsed_ms())
 }
 

@@ -240,6 +240,7 @@ impl MemberMerger<'_> {
             tls_files: None,
             is_unjudged: false,
             fails_clients: false,
+            reads_own_copy: false,
             own_peer_url: None,
             peer_troubles: BTreeMap::new(),
             endpoint: tried

@@ -10,6 +10,7 @@ mod discover;
 mod forming;
 mod gossip_keys;
 mod grpc_ports;
+mod key_copies;
 mod key_store;
 mod keys;
 mod leader;

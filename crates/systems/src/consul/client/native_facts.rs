@@ -46,6 +46,7 @@ fn to_consul_member(status: &MemberStatus, responses: &Responses) -> ConsulMembe
     ConsulMember {
         id: status.node_id().unwrap_or_default().to_owned(),
         name: agent.map(|agent| agent.config.node_name.clone()).unwrap_or_default(),
+        keys: responses.keys.get(&url).cloned(),
         endpoint: url,
         applied_index: raft.map(|raft| raft.applied_index),
         settings: agent.map_or_else(|| Observed::unknown(why), Agent::observe_settings),

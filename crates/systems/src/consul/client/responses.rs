@@ -3,7 +3,7 @@
 use super::local::LocalFacts;
 use super::response::{MemberDetails, MemberStatus};
 use super::rpc_port::RpcPort;
-use crate::facts::{Listener, Observed};
+use crate::facts::{ConsulKeyCopy, Listener, Observed};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
@@ -18,6 +18,8 @@ pub(super) struct Responses {
     pub(super) listeners: BTreeMap<String, Vec<Listener>>,
     /// The local facts of each address, by its URL.
     pub(super) local: BTreeMap<String, LocalFacts>,
+    /// The keys of each address, by its URL, if they were compared.
+    pub(super) keys: BTreeMap<String, Observed<ConsulKeyCopy>>,
 }
 
 pub(super) fn first_known<T>(reported: impl Iterator<Item = Observed<T>>) -> Observed<T> {

@@ -184,8 +184,15 @@ mod tests {
         install_provider();
         let http = HttpClient::new(&TlsMaterial::anonymous()).expect("a client");
         let (timeout, now) = (Duration::from_secs(5), jiff::Timestamp::UNIX_EPOCH);
-        let options =
-            ObserveOptions { timeout, deep: false, for_checks: true, window: None, state_dir: None, now };
+        let options = ObserveOptions {
+            timeout,
+            deep: false,
+            for_checks: true,
+            is_poll: false,
+            window: None,
+            state_dir: None,
+            now,
+        };
         let read = async |hanging| {
             let pages =
                 query_pages(&serve_pages(hanging), None, Some(&http), &options, Deadline::after(timeout))

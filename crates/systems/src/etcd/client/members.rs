@@ -83,6 +83,7 @@ impl MemberMerger<'_> {
             tls_files: None,
             is_unjudged: false,
             fails_clients: false,
+            reads_own_copy: false,
             own_peer_url: self.find_own_peer_url(id, listed),
             endpoint: answered
                 .or(tried)

@@ -5,6 +5,7 @@ use super::{Etcd, parse_address};
 use crate::backend::connection::Connection;
 use crate::backend::other_clusters::{LeaderSource, ReportedLeader};
 use crate::facts::EndpointOrigin;
+use crate::facts::Trouble;
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 
@@ -17,18 +18,22 @@ impl LeaderSource for Etcd {
         parse_address(endpoint).ok()
     }
 
-    async fn ask_for_leader(&self, address: &Address, deadline: Deadline) -> Option<ReportedLeader> {
+    async fn ask_for_leader(
+        &self,
+        address: &Address,
+        deadline: Deadline,
+    ) -> Result<Option<ReportedLeader>, Trouble> {
         let member =
             MemberConnection::open(self, address.clone(), EndpointOrigin::Discovered, deadline).await;
         let http = self.connection.open_http().ok();
         let status = query_status(self, &member, http.as_ref(), deadline).await;
-        let answer = status.answer.ok()?;
+        let answer = status.answer?;
         // The package of etcd starts a cluster of one member. Its first write has revision 2.
         let is_unused = answer.revision <= 1 && status.members.is_ok_and(|members| members.len() == 1);
-        Some(ReportedLeader {
-            candidates: vec![answer.leader.filter(|_| !is_unused)?],
+        Ok(answer.leader.filter(|_| !is_unused).map(|leader| ReportedLeader {
+            candidates: vec![leader],
             cluster_id: Some(answer.cluster_id).filter(|id| !id.is_empty()),
             ..ReportedLeader::default()
-        })
+        }))
     }
 }

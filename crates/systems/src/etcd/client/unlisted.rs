@@ -114,6 +114,7 @@ mod tests {
             timeout: Duration::from_secs(1),
             deep: false,
             for_checks: false,
+            is_poll: false,
             window: None,
             state_dir: None,
             now: jiff::Timestamp::UNIX_EPOCH,

@@ -294,6 +294,7 @@ impl MemberMerger<'_> {
             };
             Some(Member {
                 role: Role::Unlisted,
+                reads_own_copy: server.is_openbao() && server.state == VaultState::Standby,
                 ..self.build_member(&answer.address.authority(), &listed, Some(answer))
             })
         });

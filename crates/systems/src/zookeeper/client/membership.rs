@@ -464,10 +464,10 @@ mod tests {
     #[test]
     fn a_new_server_gets_the_lines_as_they_are_and_the_next_number() {
         let mut expected: Vec<&str> = CONFIG.lines().take(2).collect();
-        expected.push("server.4=zk4:2888:3888:observer;0.0.0.0:2199");
+        expected.push("server.4=zk4:2888:3888:observer;0.0.0.0:2183;0.0.0.0:2283");
         assert_eq!(list_lines("", &["zk4:2888", "zk4:3888"], ""), expected);
         let given = list_lines("", &["zk4:2888", "zk4:3888", "zk4:2181"], "");
-        assert_eq!(given[2], "server.4=zk4:2888:3888:observer;zk4:2181");
+        assert_eq!(given[2], "server.4=zk4:2888:3888:observer;zk4:2181;0.0.0.0:2283");
         assert_eq!(list_lines("", &["zk4:2888"], "").len(), 2);
     }
 

@@ -148,6 +148,7 @@ impl MemberMerger<'_> {
             tls_files: None,
             is_unjudged: false,
             fails_clients: false,
+            reads_own_copy: false,
             own_peer_url: None,
             trouble: match found.or(occupant) {
                 _ if server.is_some() => None,

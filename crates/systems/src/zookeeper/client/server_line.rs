@@ -92,10 +92,25 @@ impl ServerLine {
         self
     }
 
-    /// A new server listens as the others do: on the same ports, and on all interfaces, on loopback or on its own address.
+    /// Whether it has a listener for plain connections, and one for TLS.
+    pub fn list_port_kinds(&self) -> [bool; 2] {
+        [0, 1].map(|at| self.listeners.get(at).is_some_and(|listener| !listener.is_empty()))
+    }
+
+    /// The first line with the kinds of listeners that most have. A tie goes to the one with more ports, so that none is closed.
+    pub fn find_usual<'a>(lines: impl Iterator<Item = &'a ServerLine> + Clone) -> Option<&'a ServerLine> {
+        let lines = lines.filter(|line| !line.listeners.is_empty());
+        lines.clone().min_by_key(|line| {
+            let kinds = line.list_port_kinds();
+            let alike = lines.clone().filter(|other| other.list_port_kinds() == kinds);
+            std::cmp::Reverse((alike.count(), kinds == [true; 2]))
+        })
+    }
+
+    /// A new server listens as most others do: on the same ports, and on all interfaces, on loopback or on its own address.
     #[must_use]
     pub(super) fn with_listeners_like(self, others: &ServerLines) -> ServerLine {
-        let Some(model) = others.0.values().find(|other| !other.listeners.is_empty()) else {
+        let Some(model) = ServerLine::find_usual(others.0.values()) else {
             return self.with_plain_listener(DEFAULT_CLIENT_PORT);
         };
         let is_loopback =
@@ -232,6 +247,20 @@ mod tests {
             let others = ServerLines::parse(&format!("server.3={other}"));
             let line = ServerLine::new("[fd00::4]:1", "[fd00::4]:2").with_listeners_like(&others);
             assert_eq!(line.format(others.next_id()), format!("server.4=[fd00::4]:1:2:participant{new}"));
+        }
+    }
+
+    #[test]
+    fn a_new_line_has_the_ports_of_most_others() {
+        for (others, new) in [
+            (&["2181", "2181;2281", "2181;2281"][..], "2181;2281"),
+            (&["2181", "2181;2281"], "2181;2281"),
+            (&["2181;2281", ";2281", ";2281"], ";2281"),
+        ] {
+            let lines = others.iter().zip(1..).map(|(ports, id)| format!("server.{id}=a{id}:1:2;{ports}\n"));
+            let line = ServerLine::new("b:1", "b:2")
+                .with_listeners_like(&ServerLines::parse(&lines.collect::<String>()));
+            assert_eq!(line.format(4), format!("server.4=b:1:2:participant;{new}"));
         }
     }
 

@@ -1,6 +1,6 @@
 //! split-brain for all systems: servers of the config file that follow a leader which the member list does not have.
 
-use crate::facts::{CommonFacts, ForeignServer};
+use crate::facts::{CommonFacts, ForeignServer, Reason};
 use crate::finding::{Fix, Outcome, Problem, Prohibition, Severity};
 
 const STOP_RETIRED: Fix = Fix::changing_members(
@@ -17,6 +17,13 @@ const CHOOSE_ONE: Fix = Fix::changing_members(
 );
 
 pub(super) fn add_foreign_servers(outcome: Outcome, facts: &CommonFacts) -> Outcome {
+    let outcome = facts.silent_retired.iter().fold(outcome, |outcome, url| {
+        let why = "it accepts connections, and did not answer in time. Stop its server, or raise --timeout";
+        outcome.with_gap(
+            Reason::about(format!("whether the retired {url} serves a second cluster"), why),
+            Severity::Critical,
+        )
+    });
     let servers = &facts.foreign_servers;
     let has_problem = matches!(&outcome, Outcome::Judged { problems, .. } if !problems.is_empty());
     // The rule of the system has seen the same answers, and may know the cause.
@@ -42,7 +49,17 @@ pub(super) fn add_foreign_servers(outcome: Outcome, facts: &CommonFacts) -> Outc
 mod tests {
     use super::super::CHECK;
     use super::*;
-    use crate::checks::testing::{assert_problems, consul_cluster, etcd_cluster, zookeeper_ensemble};
+    use crate::checks::testing::{
+        assert_problems, assert_unknown, consul_cluster, etcd_cluster, zookeeper_ensemble,
+    };
+
+    #[test]
+    fn a_retired_server_that_does_not_answer_is_unknown() {
+        for mut sample in [etcd_cluster(3), consul_cluster(3), zookeeper_ensemble(3)] {
+            sample.0.common.silent_retired = vec!["10.0.0.9:1".into()];
+            assert_unknown(&CHECK, &sample, Severity::Critical);
+        }
+    }
 
     #[test]
     fn a_server_with_another_leader_is_critical_whatever_the_ids_are() {

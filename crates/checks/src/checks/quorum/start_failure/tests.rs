@@ -322,3 +322,14 @@ fn gossip_shows_that_a_peer_behind_a_closed_port_runs() {
     let failed = cut_off(failed);
     assert!(matches!(judge(&failed.0.common, failed.0.native.consul()), Outcome::NothingToCheck(_)));
 }
+
+#[test]
+fn the_unread_files_of_a_stopped_consul_server_are_inspected_before_its_start() {
+    let advise = |sample, is_damaged| {
+        let machine = with_disk(DiskState { has_data: true, is_damaged, ..DiskState::default() });
+        read(&stop(sample, vec![("n2", machine)]), "start-failure")
+    };
+    assert!(advise(consul_cluster(3), None).contains("`quorate inspect '/var/lib/my etcd'`"));
+    assert!(!advise(consul_cluster(3), Some(false)).contains("quorate inspect"));
+    assert!(!advise(etcd_cluster(3), None).contains("quorate inspect"));
+}

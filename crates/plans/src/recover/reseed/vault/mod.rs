@@ -6,15 +6,16 @@ mod steps;
 use super::ReseedChoice;
 use super::alone::StoppedSurvivor;
 use super::rollback::UNTIL_WRITE;
+use crate::advice::QuorateCommand;
 use crate::facts::{Member, StoredSeal};
 use crate::plan::refusal::{Refusal, RefusalRule};
-use crate::plan::{MemberOutcome, MemberPlan, Plan};
+use crate::plan::{LaterCommand, MemberOutcome, MemberPlan, Plan};
 use crate::quorum::have_quorum;
 use crate::recover::copy_table::UsedData;
 use crate::recover::lost_members::describe_unusable_hosts;
 use crate::recover::planner::Draft;
 use crate::site::Site;
-use crate::site::startable::{check_joins_when_empty, check_startable, find_unproven_join};
+use crate::site::startable::{can_initialize, check_joins_when_empty, check_startable, find_unproven_join};
 use seed::Seed;
 use std::collections::BTreeMap;
 
@@ -42,7 +43,8 @@ pub(super) fn draft_plan(mut chosen: ReseedChoice<'_>) -> Result<Draft, Refusal>
     let others: Vec<Place<'_>> =
         places.iter().copied().filter(|(member, _)| *member != seed.member).collect();
     let joining = if situation.alone { &[][..] } else { &others };
-    check_joins_when_empty(joining.iter().copied())?;
+    // A server that is left out loses its data too, and someone will start it.
+    check_joins_when_empty(others.iter().copied())?;
 
     let id = &chosen.cluster_id;
     let mut steps = steps::build_steps(&chosen, &seed, &others, joining);
@@ -53,7 +55,10 @@ pub(super) fn draft_plan(mut chosen: ReseedChoice<'_>) -> Result<Draft, Refusal>
             false if member.name == seed.member.name => MemberOutcome::Alone,
             false => MemberOutcome::LeftOut,
         };
-        MemberPlan { becomes, ..chosen.member_plan(member) }
+        let is_missing = becomes == MemberOutcome::LeftOut && !chosen.destination.replaces(situation, member);
+        let add = is_missing
+            .then(|| LaterCommand::Quorate(QuorateCommand::new("member add").operand(&member.name)));
+        MemberPlan { becomes, add, ..chosen.member_plan(member) }
     });
     let members: Vec<MemberPlan> = members.collect();
     let mut plan = Plan {
@@ -64,9 +69,9 @@ pub(super) fn draft_plan(mut chosen: ReseedChoice<'_>) -> Result<Draft, Refusal>
         ..situation.new_plan(id, id, loss, steps)
     };
     chosen.add_hazards(&mut plan);
-    let joiners = joining.iter().map(|(member, site)| (member.name.as_str(), *site));
+    let emptied = others.iter().map(|(member, site)| (member.name.as_str(), *site));
     plan.open_hazards.extend(find_unproven_join(
-        joiners,
+        emptied,
         &situation.facts,
         seed.backup.map(|(_, data)| data),
     ));
@@ -181,6 +186,15 @@ fn list_notes(chosen: &ReseedChoice<'_>, seed: &Seed<'_>, members: &[MemberPlan]
         notes.push(
             "First detach the disks of the lost servers. If a majority of them is started and unsealed, they serve old data \
              as a second cluster."
+                .to_owned(),
+        );
+    }
+    if !chosen.left_out.is_empty()
+        && can_initialize(&chosen.situation.facts, seed.backup.map(|(_, data)| data))
+    {
+        notes.push(
+            "Before a lost server of OpenBao starts without data, remove any `initialize` block from its settings: it would make a \
+             second cluster."
                 .to_owned(),
         );
     }

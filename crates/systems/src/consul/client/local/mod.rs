@@ -13,7 +13,7 @@ use crate::facts::{
 };
 use crate::host::local::LocalHost;
 use crate::host::{Host, HostSpec};
-use crate::offline::consul::{read_node_id, read_peers_file, report_missing_data};
+use crate::offline::consul::{find_wal_damage, read_node_id, read_peers_file, report_missing_data};
 use crate::target::DeclaredMember;
 use crate::transport::Deadline;
 use crate::transport::address::Address;
@@ -37,7 +37,7 @@ impl LocalFacts {
         LocalFacts { peers_json: Observed::unknown(why), disk: Observed::unknown(why) }
     }
 
-    /// The log of a running server is not read: the server itself reports whether it has data.
+    /// A running server reports itself whether it has data.
     fn check_peers_file(&mut self, raft: &Observed<RaftStats>) {
         let is_empty =
             |raft: &RaftStats| raft.term == 0 && raft.last_log_index == 0 && raft.last_snapshot_index == 0;
@@ -109,9 +109,20 @@ fn read_data_dir(
     if let Err(error) = std::fs::read_dir(dir.join("raft")) {
         return LocalFacts { peers_json, disk: Observed::unknown(explain(error)) };
     }
+    let raft_db = std::fs::metadata(dir.join("raft/raft.db")).ok().map(|metadata| metadata.len());
+    let mut wal = read_wal_dir(&dir.join("raft/wal"));
+    // A server that finds raft.db does not use the WAL.
+    if let Some(wal) = wal.as_mut().filter(|wal| !options.is_poll && raft_db.is_none() && wal.written > 0) {
+        wal.damage = Some(match options.deep || wal.bytes <= MAX_SHALLOW_WAL_BYTES {
+            true => find_wal_damage(&dir.join("raft")),
+            false => Observed::unknown(
+                "it is too large to be read at every check: use --deep to verify its checksums",
+            ),
+        });
+    }
     let disk = Observed::Known(ConsulLocalFacts {
-        raft_db: std::fs::metadata(dir.join("raft/raft.db")).ok().map(|metadata| metadata.len()),
-        wal: read_wal_dir(&dir.join("raft/wal")),
+        raft_db,
+        wal,
         peers: read_peers_file(&dir.join("raft"), read_node_id(dir).as_deref(), &[]),
         snapshots: snapshots::read_snapshots(&dir.join("raft/snapshots"), options, deadline),
         keyring: read_keyring(&dir.join("serf/local.keyring"), &process, options.now),
@@ -120,6 +131,9 @@ fn read_data_dir(
     });
     LocalFacts { peers_json, disk }
 }
+
+/// Four segments of the default size. A larger WAL is read only with `--deep`.
+const MAX_SHALLOW_WAL_BYTES: u64 = 256 << 20;
 
 /// The header of a segment (hashicorp/raft-wal segment/format.go).
 const WAL_HEADER_BYTES: u64 = 32;

@@ -144,6 +144,7 @@ mod tests {
             timeout,
             deep: false,
             for_checks: false,
+            is_poll: false,
             window: None,
             state_dir: None,
             now: Timestamp::UNIX_EPOCH,

@@ -54,6 +54,7 @@ fn merge(answers: impl IntoIterator<Item = (MemberStatus, MemberDetails)>) -> Fa
         timeout: std::time::Duration::from_secs(1),
         deep: false,
         for_checks: false,
+        is_poll: false,
         window: None,
         state_dir: None,
         now: jiff::Timestamp::UNIX_EPOCH,
