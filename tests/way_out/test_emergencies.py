@@ -312,7 +312,7 @@ class OnConsul(Emergencies, unittest.TestCase):
         on_each(old, Host.boot)
         until("the old servers take a write", lambda: self.system.write(old[0], "unwanted"))
         write_config(self.machines, self.system, {"prod": hosts})
-        self.assertNotIn("Start that server", self.prepare("check", "prod", "-v", codes=(0, 1, 2, 3)))
+        self.assertNotIn("Start that server", self.prepare("check", "prod", "-v", "--timeout=20s", codes=(0, 1, 2, 3)))
         until("they drop the survivor", lambda: self.system.count_voters(old[0]) == 2, seconds=120)
 
         config = Path(self.machines.config)

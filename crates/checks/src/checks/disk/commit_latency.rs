@@ -92,8 +92,9 @@ fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> O
 fn judge_commit_time(metrics: &ConsulMetrics, policy: &Policy, tally: &mut Tally) {
     let limit = policy.value(&COMMIT_MEAN_WARN);
     let sample = metrics.samples.get("raft.commitTime");
-    let sample =
-        if metrics.has_writes() { tally.need_published("the commit latency", sample) } else { sample };
+    // A new leader can have stored and applied the writes of the interval as a follower.
+    let has_led = metrics.has_writes() && metrics.samples.contains_key("raft.leader.dispatchLog");
+    let sample = if has_led { tally.need_published("the commit latency", sample) } else { sample };
     let Some(sample) = sample else { return };
     if sample.mean > limit {
         let message = "average commit latency is {mean} (limit {limit}); the slowest of {samples} commits took \
@@ -136,6 +137,19 @@ mod tests {
         sample.zookeeper_metrics_mut("n1").insert("updatelatency_cnt".into(), 99.0);
         sample.srvr_mut("n2").received = Some(99);
         assert_problems(&CHECK, &sample, &[]);
+    }
+
+    #[test]
+    fn a_leader_needs_no_sample_of_an_interval_in_which_it_followed() {
+        let with_timer = |name: &str| {
+            let mut sample = consul_cluster(3);
+            let timers = &mut sample.consul_metrics_mut("n1").samples;
+            timers.retain(|name, _| name != "raft.commitTime" && name != "raft.leader.dispatchLog");
+            timers.entry(name.into()).insert_entry(metric_sample(1.0, 1.0)).into_mut().count = 9;
+            sample
+        };
+        assert!(matches!(with_timer("raft.fsm.apply").run_check(&CHECK), Outcome::Clear(_)));
+        assert_unknown(&CHECK, &with_timer("raft.leader.dispatchLog"), Severity::Warning);
     }
 
     #[test]
