@@ -36,15 +36,16 @@ fn the_answers_of_consul_2_give_its_quorum_and_its_metrics() {
         assert_eq!(quorum(&report)["state"], state, "{report:#}");
         assert_eq!(quorum(&report)["voters"], 3, "{report:#}");
         let findings = report["clusters"][0]["findings"].as_array().expect("findings");
+        // A recording has no disk.
+        let unread_log = "cannot determine: whether its log is undamaged: its disk cannot be seen from here";
+        let is_judged =
+            |finding: &serde_json::Value| finding["status"] != "unknown" || finding["summary"] == unread_log;
         for check in ["wal-fsync", "commit-latency", "log-store", "version-known-bug"]
             .iter()
             .filter(|_| state == "healthy")
         {
             let mut own = findings.iter().filter(|finding| finding["check"] == *check).peekable();
-            assert!(
-                own.peek().is_some() && own.all(|finding| finding["status"] != "unknown"),
-                "{check}: {report:#}"
-            );
+            assert!(own.peek().is_some() && own.all(is_judged), "{check}: {report:#}");
         }
     }
 }

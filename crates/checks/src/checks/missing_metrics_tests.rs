@@ -9,7 +9,9 @@ use crate::finding::Severity;
 fn no_check_of_raft_passes_without_the_metrics_of_raft() {
     let of_consul =
         ["wal-fsync", "commit-latency", "log-store", "raft-saturation", "leader-churn", "peer-network"];
-    for (mut sample, slugs) in [(consul_cluster(3), &of_consul[..]), (vault_cluster(3), &of_consul[..2])] {
+    for (mut sample, slugs) in
+        [(consul_cluster(3).with_consul_disks(), &of_consul[..]), (vault_cluster(3), &of_consul[..2])]
+    {
         let checks = || slugs.iter().map(|slug| find_check(slug).expect("a check"));
         checks().for_each(|check| assert_problems(check, &sample, &[]));
         let pages: Vec<&mut Observed<ConsulMetrics>> = match &mut sample.0.native {

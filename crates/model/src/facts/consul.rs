@@ -385,11 +385,10 @@ impl ConsulFacts {
         common.answering_servers().filter_map(move |member| Some((member, self.find_answer(member)?)))
     }
 
-    /// Whether the keys of this server are those of a majority of the voters; `None` if they were not compared.
-    pub fn has_keys_of_majority(&self, member: &Member, common: &CommonFacts) -> Option<bool> {
+    /// The voters that have the same keys as this server; `None` if its keys were not compared.
+    pub fn list_same_copies<'a>(&self, member: &Member, common: &'a CommonFacts) -> Option<Vec<&'a Member>> {
         let copy = self.find_answer(member)?.keys.as_ref()?.known()?;
-        let same = common.voters().filter(|voter| copy.differences.get(&voter.id) == Some(&0));
-        Some(same.count() >= crate::quorum::majority_size(common.voters().count()))
+        Some(common.voters().filter(|voter| copy.differences.get(&voter.id) == Some(&0)).collect())
     }
 
     /// What this member says itself. Copies of a server have its id, but not its address.

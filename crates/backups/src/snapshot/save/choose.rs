@@ -88,7 +88,9 @@ pub fn rank_candidates(facts: &Facts) -> Result<Vec<SnapshotCandidate>, ChooseEr
 /// Whether a majority of Consul's servers is known to have other keys than this one.
 pub(super) fn is_outvoted(facts: &Facts, id: &str) -> bool {
     let (Some(consul), common) = (facts.native.consul(), &facts.common) else { return false };
-    let agrees = |member: &Member| consul.has_keys_of_majority(member, common);
+    let agrees = |member: &Member| {
+        consul.list_same_copies(member, common).map(|same| quorum::have_quorum(common, same.into_iter()))
+    };
     common.find_member(id).and_then(agrees) == Some(false)
         && common.members.iter().any(|other| agrees(other) == Some(true))
 }

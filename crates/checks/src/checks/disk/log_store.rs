@@ -203,7 +203,7 @@ mod tests {
 
     #[test]
     fn two_log_stores_and_large_files() {
-        let mut sample = consul_cluster(3);
+        let mut sample = consul_cluster(3).with_consul_disks();
         let sizes = [("n1", 60 << 20), ("n2", 200 << 20), ("n3", 60 << 20)];
         sizes.iter().for_each(|(name, size)| sample.consul_local_mut(name).raft_db = Some(*size));
         assert_problems(&CHECK, &sample, &[]);
@@ -218,7 +218,7 @@ mod tests {
             sample.consul_local_mut(name).raft_db = Some((1 << 30) + 1);
         }
         assert_problems(&CHECK, &sample, &[Severity::Warning; 3]);
-        let mut cut = consul_cluster(3);
+        let mut cut = consul_cluster(3).with_consul_disks();
         cut.consul_metrics_mut("n1").counters.insert("raft.wal.tail_truncations".into(), 3.0);
         assert_problems(&CHECK, &cut, &[Severity::Info]);
     }
@@ -226,7 +226,7 @@ mod tests {
     #[test]
     fn the_wal_of_a_running_server_is_judged() {
         let with_damage = |damage| {
-            let mut sample = consul_cluster(3);
+            let mut sample = consul_cluster(3).with_consul_disks();
             let local = sample.consul_local_mut("n2");
             (local.raft_db, local.wal) =
                 (None, Some(ConsulWalDir { damage: Some(damage), ..ConsulWalDir::default() }));
@@ -239,7 +239,7 @@ mod tests {
             &[Severity::Critical],
         );
         assert_unknown(&CHECK, &with_damage(Observed::unknown("too large")), Severity::Info);
-        let mut elsewhere = consul_cluster(3);
+        let mut elsewhere = consul_cluster(3).with_consul_disks();
         elsewhere.consul_settings_mut("n2").log_store = Some("wal".into());
         elsewhere.consul_member_mut("n2").here = Observed::unknown("its disk cannot be seen from here");
         assert_unknown(&CHECK, &elsewhere, Severity::Info);
@@ -247,25 +247,25 @@ mod tests {
 
     #[test]
     fn saturated_large_and_damaged_stores() {
-        assert_problems(&CHECK, &consul_cluster(3), &[]);
-        let mut saturated = consul_cluster(3);
+        assert_problems(&CHECK, &consul_cluster(3).with_consul_disks(), &[]);
+        let mut saturated = consul_cluster(3).with_consul_disks();
         saturated
             .consul_metrics_mut("n1")
             .samples
             .insert("raft.boltdb.logsPerBatch".into(), metric_sample(50.0, 60.0));
         assert_problems(&CHECK, &saturated, &[Severity::Warning]);
         for (entries, expected) in [(470.0, &[][..]), (480.0, &[Severity::Warning])] {
-            let mut wal = consul_cluster(3);
+            let mut wal = consul_cluster(3).with_consul_disks();
             let metrics = wal.consul_metrics_mut("n1");
             metrics.samples.remove("raft.boltdb.logsPerBatch");
             metrics.counters.insert("raft.wal.log_appends".into(), 10.0);
             metrics.counters.insert("raft.wal.log_entries_written".into(), entries);
             assert_problems(&CHECK, &wal, expected);
         }
-        let mut bloated = consul_cluster(3);
+        let mut bloated = consul_cluster(3).with_consul_disks();
         bloated.consul_metrics_mut("n1").gauges.insert("raft.boltdb.freelistBytes".into(), 5e6);
         assert_problems(&CHECK, &bloated, &[Severity::Warning]);
-        let mut damaged = consul_cluster(3);
+        let mut damaged = consul_cluster(3).with_consul_disks();
         let name = "raft.logstore.verifier.read_checksum_failures";
         damaged.consul_metrics_mut("n3").counters.insert(name.into(), 1.0);
         assert_problems(&CHECK, &damaged, &[Severity::Critical]);

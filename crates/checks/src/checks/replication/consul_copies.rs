@@ -5,6 +5,7 @@ use crate::checks::NEEDS_DEEP;
 use crate::facts::{CommonFacts, ConsulFacts, ConsulKeyCopy, Member, Reason};
 use crate::finding::{Fix, Outcome, Problem, Severity, each_member};
 use crate::policy::Policy;
+use crate::quorum::have_quorum;
 
 pub(super) const COMPARE_CONSUL_COPIES: Fix = Fix::changing_members(
     "Save all copies (`quorate snapshot save TARGET DIR --all-members`), and compare them (`quorate snapshot diff FILE FILE`). \
@@ -22,7 +23,9 @@ pub(super) fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy
         .responding_members(facts)
         .filter_map(|(member, native)| Some((member, native.keys.as_ref()?.known()?)));
     let copies: Vec<(&Member, &ConsulKeyCopy)> = copies.collect();
-    let is_of_majority = |member: &Member| consul.has_keys_of_majority(member, facts) == Some(true);
+    let is_of_majority = |member: &Member| {
+        consul.list_same_copies(member, facts).is_some_and(|same| have_quorum(facts, same.into_iter()))
+    };
     let has_majority = facts.members.iter().any(is_of_majority);
     // A token for checks needs no right to read keys, and a large store takes long: neither fails a run.
     let mut tally =

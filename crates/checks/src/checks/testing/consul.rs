@@ -184,6 +184,15 @@ fn server_health() -> ServerHealth {
 }
 
 impl TestFacts {
+    /// As if the disks of all servers were on this machine.
+    #[must_use]
+    pub fn with_consul_disks(mut self) -> TestFacts {
+        for member in &mut self.consul_facts_mut().members {
+            member.here = Observed::Known(ConsulLocalFacts::default());
+        }
+        self
+    }
+
     /// All of Consul's facts.
     pub fn consul_facts_mut(&mut self) -> &mut ConsulFacts {
         match &mut self.0.native {

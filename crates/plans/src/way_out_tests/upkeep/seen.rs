@@ -88,12 +88,28 @@ fn build_site(backend: BackendKind, at: usize, server: Server) -> Site {
     let owner = Ownership { uid: 0, gid: 0, mode: 0o700 };
     let disk =
         server.has_data.then(|| MemberDisk { db_bytes: 1, owner, copy: Observed::unknown("not read") });
+    // Its unit names the file. What is wrong with the list is in `start`.
+    let config = crate::site::ServerConfig {
+        path: path.join("zoo.cfg"),
+        is_replaceable: true,
+        text: (1..=9).map(|id| ["server.", &id.to_string(), "=h:2888:3888\n"].concat()).collect(),
+        dynamic: None,
+        properties: Default::default(),
+        sasl: None,
+        dir_owner: owner,
+        has_next: false,
+        owner,
+    };
+    let mut unread = Site::unread(backend, HostSpec::Local, service, path);
+    if backend == BackendKind::Zookeeper {
+        unread.zookeeper.config = Observed::Known(config);
+    }
     Site {
         running: Observed::Known(server.process != Process::Stopped),
         identity: Observed::Known(Some((at + 1).to_string())),
         disk: Observed::Known(disk),
         start: build_start(backend, at, server),
-        ..Site::unread(backend, HostSpec::Local, service, path)
+        ..unread
     }
 }
 
