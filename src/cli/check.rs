@@ -14,7 +14,7 @@ use super::files::write_failure;
 use super::settings::{load_config, load_fleet, load_settings, open_all_clusters};
 use super::{Context, TargetArgs};
 use crate::activity::{ActivityOptions, SavedLog};
-use crate::backend::ObserveOptions;
+use crate::backend::{ObserveOptions, Occasion};
 use crate::checks::{self, ClusterVerdict};
 use crate::config::values::{DEFAULT_TIMEOUT, FailOn, duration};
 use crate::config::{Config, Shard};
@@ -232,7 +232,7 @@ fn check_clusters(run: &mut CheckRun<'_>, activity: Option<ActivityOptions>) -> 
         timeout: DEFAULT_TIMEOUT,
         deep: args.deep,
         for_checks: true,
-        is_poll: false,
+        occasion: Occasion::Single,
         window: args.window,
         state_dir: context.state_dir(),
         now: context.now(),

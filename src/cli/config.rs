@@ -9,7 +9,7 @@ pub(super) use check::ConfigCheckReport;
 pub(super) use show::ConfigShowReport;
 
 use super::Context;
-use crate::backend::{Backend, ObserveOptions};
+use crate::backend::{Backend, ObserveOptions, Occasion};
 use crate::facts::Facts;
 use crate::failure::Failure;
 use crate::transport::block_on;
@@ -41,7 +41,7 @@ fn observe_cluster(backend: &dyn Backend, context: &Context) -> Result<Facts, Fa
         timeout: OBSERVE_TIMEOUT,
         deep: false,
         for_checks: false,
-        is_poll: false,
+        occasion: Occasion::Single,
         window: None,
         state_dir: context.state_dir(),
         now: context.now(),

@@ -2,7 +2,7 @@
 
 use super::settings::{Settings, load_settings};
 use super::{Context, TargetArgs, block_on};
-use crate::backend::{self, ObserveOptions};
+use crate::backend::{self, ObserveOptions, Occasion};
 use crate::failure::Failure;
 pub(super) use crate::observed::ObservedCluster;
 use crate::recover::local_members::add_local_members;
@@ -53,7 +53,7 @@ pub(super) fn observe_options(target: &Target, context: &Context) -> ObserveOpti
         timeout: target.extend_timeout(OBSERVE_TIMEOUT),
         deep: false,
         for_checks: false,
-        is_poll: false,
+        occasion: Occasion::Single,
         window: None,
         state_dir: context.state_dir(),
         now: context.now(),

@@ -3,7 +3,7 @@
 use super::settings::load_settings;
 use super::{Context, OutputFormat, TargetArgs, block_on};
 use crate::backend::fleet::observe_fleet;
-use crate::backend::{Backend, ObserveOptions};
+use crate::backend::{Backend, ObserveOptions, Occasion};
 use crate::config::values::duration;
 use crate::error::{ErrorChain, format_err};
 use crate::facts::Facts;
@@ -106,7 +106,7 @@ fn observe_options(args: &StatusArgs, context: &Context) -> ObserveOptions {
         timeout: args.timeout.unwrap_or(DEFAULT_TIMEOUT),
         deep: false,
         for_checks: true,
-        is_poll: true,
+        occasion: Occasion::Poll,
         window: None,
         state_dir: context.state_dir(),
         now: context.now(),

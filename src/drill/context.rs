@@ -8,7 +8,7 @@ use super::report::{
 use super::system::{DrillSystem, KeyValueClient};
 use super::timeline::Timeline;
 use super::{DrillEnvironment, DrillRequest};
-use crate::backend::{Backend, ObserveOptions};
+use crate::backend::{Backend, ObserveOptions, Occasion};
 use crate::error::{ErrorChain, format_err};
 use crate::facts::{Facts, Role};
 use crate::lab::state::Lab;
@@ -141,7 +141,7 @@ impl DrillContext<'_> {
             timeout,
             deep: false,
             for_checks: true,
-            is_poll: true,
+            occasion: Occasion::Poll,
             window,
             state_dir: None,
             now,

@@ -4,7 +4,7 @@ use super::background::{Background, Cached};
 use super::cluster::describe_timeout;
 use super::{Environment, Exporter};
 use crate::backend::upkeep_mark::has_current_mark;
-use crate::backend::{Backend, ObserveOptions, RunMemory};
+use crate::backend::{Backend, ObserveOptions, Occasion, RunMemory};
 use crate::checks::{self, Selection};
 use crate::config::values::{DEFAULT_TIMEOUT, FailOn};
 use crate::config::{ClusterConfig, Config, hash_name};
@@ -99,7 +99,7 @@ impl OpenCluster {
             timeout,
             deep: false,
             for_checks: true,
-            is_poll: false,
+            occasion: Occasion::Single,
             window: None,
             state_dir: None,
             now,

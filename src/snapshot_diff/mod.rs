@@ -10,7 +10,7 @@ pub use since::SinceReport;
 
 use crate::backend::etcd::EtcdError;
 use crate::backend::snapshots::{StoreHash, StoreHashes};
-use crate::backend::{self, ObserveOptions};
+use crate::backend::{self, ObserveOptions, Occasion};
 use crate::facts::{BackendKind, EtcdAuth, EtcdDatabase, Role, Trouble};
 use crate::failure::Failure;
 use crate::format::bbolt::Database;
@@ -177,7 +177,7 @@ pub fn compare_with_cluster(
         timeout,
         deep: false,
         for_checks: false,
-        is_poll: false,
+        occasion: Occasion::Single,
         window: None,
         state_dir: None,
         now: options.now,

@@ -3,7 +3,7 @@
 use super::{CheckArgs, CheckRun, GateArgs, OutputArgs, Outputs, check_clusters, gate, mark_undecided};
 use crate::activity::archive::{read_archive, write_archive};
 use crate::activity::{ActivityOptions, declare_members_here};
-use crate::backend::{Backend, ObserveOptions, open_backend};
+use crate::backend::{Backend, ObserveOptions, Occasion, open_backend};
 use crate::cli::backup_source::IdentityArgs;
 use crate::cli::files::{check_destination, replace_private_file, write_failure};
 use crate::cli::{Context, TargetArgs};
@@ -158,7 +158,7 @@ pub(super) fn look_for_members_here(
         timeout,
         deep: false,
         for_checks: false,
-        is_poll: false,
+        occasion: Occasion::Single,
         window: None,
         state_dir: None,
         now: context.now(),

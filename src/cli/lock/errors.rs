@@ -1,7 +1,7 @@
 //! Why a lock could not be taken or read, and what to do next.
 
 use super::LockCluster;
-use crate::backend::{ObserveOptions, open_backend};
+use crate::backend::{ObserveOptions, Occasion, open_backend};
 use crate::cli::Context;
 use crate::facts::{BackendKind, ReasonKind, Trouble, TroubleKind};
 use crate::failure::Failure;
@@ -35,7 +35,7 @@ async fn find_wrong_setting(cluster: &LockCluster, context: &Context) -> Option<
         timeout: DIAGNOSIS_TIMEOUT,
         deep: false,
         for_checks: false,
-        is_poll: false,
+        occasion: Occasion::Single,
         window: None,
         state_dir: None,
         now: context.now(),

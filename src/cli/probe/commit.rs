@@ -1,7 +1,7 @@
 //! `quorate probe commit`: how long a client waits for a write.
 
 use crate::backend::commit_probe::{CommitProbe, SCRATCH_TTL, ScratchKey};
-use crate::backend::{Backend, ObserveOptions, choose_voter};
+use crate::backend::{Backend, ObserveOptions, Occasion, choose_voter};
 use crate::cli::heartbeat::yield_to_bar;
 use crate::cli::settings::{hide_argument, load_settings};
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
@@ -74,7 +74,7 @@ pub(super) fn run(args: &CommitArgs, context: &Context) -> Result<u8, Failure> {
         timeout: target.extend_timeout(OBSERVE_TIMEOUT),
         deep: false,
         for_checks: false,
-        is_poll: false,
+        occasion: Occasion::Single,
         window: None,
         state_dir: None,
         now: context.now(),

@@ -97,7 +97,7 @@ pub(super) fn open_driver(
         look = observe_options(target, context);
         look.for_checks = plan.purpose == Purpose::Restart;
     }
-    look.is_poll = true;
+    look.occasion = crate::backend::Occasion::Poll;
     let driver = LiveDriver::new(plan, target, look, limits).map_err(Failure::failed)?;
     let terminal = context.clone();
     let driver = driver.with_notifier(move |line| terminal.tell(line));

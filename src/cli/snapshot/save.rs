@@ -6,7 +6,7 @@ use super::remember::{find_lost_backup, remember_saved};
 use super::sealed::SealedOutput;
 use super::split::choose_side;
 use crate::advice::advice;
-use crate::backend::{self, ObserveOptions};
+use crate::backend::{self, ObserveOptions, Occasion};
 use crate::cli::backup_source::explain_missing_place;
 use crate::cli::cluster_or_path::{CLUSTER_PREFIX, check_target_or_path};
 use crate::cli::settings::{Settings, hide_argument, load_config, load_settings};
@@ -281,7 +281,9 @@ pub(super) fn save_cluster(
             (sealed.to_scratch(request.stem), swept, earlier)
         }
     };
-    let look = ObserveOptions::for_one_look(request.options.timeout, context.now());
+    let occasion = if request.is_backup || is_declared { Occasion::Backup } else { Occasion::Single };
+    let look =
+        ObserveOptions { occasion, ..ObserveOptions::for_one_look(request.options.timeout, context.now()) };
     let mut report = SaveReport { schema: "quorate.snapshot-save/v1", snapshots: Vec::new(), swept };
     let saved: Result<(), Failure> = block_on(async {
         let (mut backend, mut options) = (backend, SaveOptions { ..request.options });

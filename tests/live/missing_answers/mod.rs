@@ -5,7 +5,7 @@ mod parts;
 
 use crate::common::replay::{Pages, Replay};
 use parts::{Change, change_parts};
-use quorate::backend::{ObserveOptions, open_backend};
+use quorate::backend::{ObserveOptions, Occasion, open_backend};
 use quorate::checks::{Selection, evaluate_checks};
 use quorate::facts::BackendKind;
 use quorate::finding::{Severity, Status};
@@ -79,7 +79,7 @@ impl Trial {
         let now = self.replay.recorded_at.unwrap_or_else(jiff::Timestamp::now);
         let options = ObserveOptions {
             for_checks: true,
-            is_poll: false,
+            occasion: Occasion::Single,
             ..ObserveOptions::for_one_look(Duration::from_secs(20), now)
         };
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");

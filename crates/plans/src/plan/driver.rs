@@ -16,7 +16,7 @@ use crate::backend::consul::Consul;
 use crate::backend::etcd::Etcd;
 use crate::backend::vault::Vault;
 use crate::backend::zookeeper::Zookeeper;
-use crate::backend::{Backend, ObserveOptions, OpenError};
+use crate::backend::{Backend, ObserveOptions, Occasion, OpenError};
 use crate::consent::Consent;
 use crate::diagnostic;
 use crate::error::{ErrorChain, ErrorContext, format_err};
@@ -265,7 +265,8 @@ impl LiveDriver {
 
     /// Observes the cluster, but skips the facts that only checks read.
     pub(super) async fn observe_quorum(&self) -> Facts {
-        let options = ObserveOptions { for_checks: false, is_poll: false, ..self.observe_options() };
+        let options =
+            ObserveOptions { for_checks: false, occasion: Occasion::Single, ..self.observe_options() };
         let mut facts = self.backend().observe(&options).await;
         quorum::mark_vouched_members(&mut facts);
         facts

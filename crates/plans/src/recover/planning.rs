@@ -6,7 +6,7 @@ use super::given_backup::ReadBackup;
 use super::observe::observe_situation;
 use super::situation::{Replacement, Situation};
 use crate::advice::{ASSUME_DEAD, Advice, Repeat};
-use crate::backend::{ObserveOptions, open_backend};
+use crate::backend::{ObserveOptions, Occasion, open_backend};
 use crate::diagnostic;
 use crate::failure::Failure;
 use crate::host::{HOST_TIMEOUT, Hosts};
@@ -36,7 +36,7 @@ pub fn observe_options(state_dir: Option<PathBuf>, now: Timestamp) -> ObserveOpt
         timeout: QUERY_TIMEOUT,
         deep: false,
         for_checks: false,
-        is_poll: false,
+        occasion: Occasion::Single,
         window: None,
         state_dir,
         now,

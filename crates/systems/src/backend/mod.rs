@@ -49,6 +49,17 @@ pub const LOCK_EPOCH_KEY: &str = "quorate.lock/epoch";
 /// How the names of Consul sessions begin that hold a lock of quorate.
 pub const LOCK_SESSION_PREFIX: &str = "quorate lock ";
 
+/// Why a cluster is looked at. That decides whether the log and the keys of Consul are read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Occasion {
+    /// One of many looks in a row, as while a run waits. It reads neither.
+    Poll,
+    /// It reads the logs on this machine, and compares the keys with `deep` or after a sign of damage.
+    Single,
+    /// It always compares the keys: the log of a server on another host cannot be read, and a backup keeps a wrong value for good.
+    Backup,
+}
+
 #[derive(Debug, Clone)]
 pub struct ObserveOptions {
     /// Longest time for all queries together.
@@ -58,8 +69,7 @@ pub struct ObserveOptions {
     /// Also read what only checks use: the gossip keys of Consul, which takes up to 300 ms, the hashes of etcd members that may
     /// have started on empty volumes, and whether another ZooKeeper server answers at the address of one that does not serve.
     pub for_checks: bool,
-    /// One of many looks in a row, as while a run waits. It reads neither the log nor the keys of Consul.
-    pub is_poll: bool,
+    pub occasion: Occasion,
     /// Time between two readings of the metrics; `None` for one reading.
     pub window: Option<Duration>,
     /// Directory for the last run; `None` saves nothing.
@@ -75,7 +85,7 @@ impl ObserveOptions {
             timeout,
             deep: false,
             for_checks: false,
-            is_poll: false,
+            occasion: Occasion::Single,
             window: None,
             state_dir: None,
             now,

@@ -3,6 +3,7 @@
 use super::counting::KeyCounter;
 use super::outbox::{Outbox, QueuedSegment};
 use super::{Complaint, Connection, Cursor, Follower, Progress, RETRY_PAUSE, TICK, etcd, zookeeper};
+use crate::backend::Occasion;
 use crate::diagnostic;
 use crate::error::ErrorChain;
 use crate::facts::Facts;
@@ -92,7 +93,7 @@ impl Follower {
         let mut complaint = Complaint::default();
         let mut state = CollectorState { cursor, failed: None };
         for number in (0..).take_while(|_| !progress.is_ending()) {
-            let end = match self.observe().await {
+            let end = match self.observe(Occasion::Single).await {
                 Ok(facts) => {
                     self.follow_member(&facts, number, &mut state, &mut complaint, progress, outbox).await
                 }

@@ -18,7 +18,7 @@ use super::history::Window;
 use super::segment::{MAX_SEGMENT_BYTES, RecordedHash, SegmentHeader, name_segment, parse_segment};
 use super::{Recipients, Repository};
 use crate::advice::{Advice, QuorateCommand};
-use crate::backend::{ObserveOptions, open_backend};
+use crate::backend::{ObserveOptions, Occasion, open_backend};
 use crate::diagnostic;
 use crate::error::{ErrorChain, format_err};
 use crate::facts::Facts;
@@ -249,9 +249,9 @@ impl Follower {
     }
 
     /// Fails without a quorum: a member may then have what the cluster will drop. Fails in a split brain too.
-    async fn observe(&self) -> Result<Facts, ErrorChain> {
+    async fn observe(&self, occasion: Occasion) -> Result<Facts, ErrorChain> {
         let options = ObserveOptions::for_one_look(self.target.extend_timeout(ASK_TIMEOUT), (self.clock)());
-        let mut facts = open_backend(&self.target)?.observe(&options).await;
+        let mut facts = open_backend(&self.target)?.observe(&ObserveOptions { occasion, ..options }).await;
         if facts.common.shows_several_clusters() {
             return Err(format_err!("split brain: nothing is saved while several clusters answer")
                 .advise(Advice::offer("see ", self.check_command.clone())));
@@ -269,7 +269,7 @@ impl Follower {
     async fn find_cursor(&self, progress: &Progress, outbox: &Outbox) -> Result<Option<Cursor>, Failure> {
         let mut complaint = Complaint::default();
         loop {
-            let found = match self.observe().await {
+            let found = match self.observe(Occasion::Single).await {
                 Ok(facts) => {
                     let (own, cluster) = (self.clone(), ClusterOrigin::from_facts(&facts, &self.machine));
                     let written = outbox.last_history.borrow().clone();

@@ -247,7 +247,7 @@ impl Follower {
         from: Option<&str>,
         scratch: &ClearTextDir,
     ) -> Result<SavedSnapshot, Failure> {
-        let facts = &self.observe().await.map_err(Failure::failed)?;
+        let facts = &self.observe(crate::backend::Occasion::Backup).await.map_err(Failure::failed)?;
         let backend = open_backend(&self.target)?;
         let run = SaveRun {
             options: SaveOptions {

@@ -10,8 +10,8 @@ use super::shared_queries::SharedQueries;
 use super::{
     Consul, client_agent, forming, key_copies, listeners, local, merge, parse_address, query, rpc_port,
 };
-use crate::backend::ObserveOptions;
 use crate::backend::last_run::LastRun;
+use crate::backend::{ObserveOptions, Occasion};
 use crate::facts::{EndpointOrigin, Facts, GossipServer, RaftServer};
 use crate::quorum;
 use crate::transport::Deadline;
@@ -134,7 +134,12 @@ pub(super) async fn observe_cluster(consul: &Consul, options: &ObserveOptions) -
     }
     drop((statuses, details, rpc_ports, sockets));
     responses.local = local::read_local_facts(consul, &responses.statuses, options, deadline).await;
-    if !options.is_poll && (options.deep || key_copies::suspects_damage(&responses)) {
+    let compares_keys = match options.occasion {
+        Occasion::Poll => false,
+        Occasion::Single => options.deep || key_copies::suspects_damage(&responses),
+        Occasion::Backup => true,
+    };
+    if compares_keys {
         responses.keys =
             key_copies::compare_keys(consul, http, &responses, Deadline::after(options.timeout)).await;
     }

@@ -188,7 +188,7 @@ mod tests {
             timeout,
             deep: false,
             for_checks: true,
-            is_poll: false,
+            occasion: crate::backend::Occasion::Single,
             window: None,
             state_dir: None,
             now,

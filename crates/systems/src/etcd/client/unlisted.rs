@@ -76,7 +76,7 @@ mod tests {
     use super::super::merge::{Responses, merge_facts};
     use super::super::response::MemberDetails;
     use super::*;
-    use crate::backend::ObserveOptions;
+    use crate::backend::{ObserveOptions, Occasion};
     use crate::quorum::{QuorumState, assess_quorum};
     use crate::transport::address::Address;
     use std::time::Duration;
@@ -114,7 +114,7 @@ mod tests {
             timeout: Duration::from_secs(1),
             deep: false,
             for_checks: false,
-            is_poll: false,
+            occasion: Occasion::Single,
             window: None,
             state_dir: None,
             now: jiff::Timestamp::UNIX_EPOCH,

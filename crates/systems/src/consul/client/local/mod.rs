@@ -6,7 +6,7 @@ mod snapshots;
 
 use super::response::MemberStatus;
 use super::{Consul, parse_address};
-use crate::backend::ObserveOptions;
+use crate::backend::{ObserveOptions, Occasion};
 use crate::discovery::memory::read_machine_memory;
 use crate::facts::{
     ConfiguredKey, ConsulConfigFiles, ConsulLocalFacts, ConsulWalDir, KeyringFile, Observed, RaftStats,
@@ -112,7 +112,9 @@ fn read_data_dir(
     let raft_db = std::fs::metadata(dir.join("raft/raft.db")).ok().map(|metadata| metadata.len());
     let mut wal = read_wal_dir(&dir.join("raft/wal"));
     // A server that finds raft.db does not use the WAL.
-    if let Some(wal) = wal.as_mut().filter(|wal| !options.is_poll && raft_db.is_none() && wal.written > 0) {
+    if let Some(wal) =
+        wal.as_mut().filter(|wal| options.occasion != Occasion::Poll && raft_db.is_none() && wal.written > 0)
+    {
         wal.damage = Some(match options.deep || wal.bytes <= MAX_SHALLOW_WAL_BYTES {
             true => find_wal_damage(&dir.join("raft")),
             false => Observed::unknown(

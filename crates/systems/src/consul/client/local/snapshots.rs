@@ -144,7 +144,7 @@ mod tests {
             timeout,
             deep: false,
             for_checks: false,
-            is_poll: false,
+            occasion: crate::backend::Occasion::Single,
             window: None,
             state_dir: None,
             now: Timestamp::UNIX_EPOCH,

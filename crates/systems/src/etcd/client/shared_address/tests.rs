@@ -1,6 +1,6 @@
 use super::super::merge::{Responses, merge_facts};
 use super::*;
-use crate::backend::ObserveOptions;
+use crate::backend::{ObserveOptions, Occasion};
 use crate::facts::*;
 
 const BALANCER: &str = "http://10.0.0.100:2379";
@@ -54,7 +54,7 @@ fn merge(answers: impl IntoIterator<Item = (MemberStatus, MemberDetails)>) -> Fa
         timeout: std::time::Duration::from_secs(1),
         deep: false,
         for_checks: false,
-        is_poll: false,
+        occasion: Occasion::Single,
         window: None,
         state_dir: None,
         now: jiff::Timestamp::UNIX_EPOCH,
