@@ -859,7 +859,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases diverged-backup empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -1737,7 +1737,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases diverged-backup empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -4905,7 +4905,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases diverged-backup empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -5133,7 +5133,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases diverged-backup empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -5329,7 +5329,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases diverged-backup empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -5439,7 +5439,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases diverged-backup empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -5557,7 +5557,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases diverged-backup empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -5663,7 +5663,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases diverged-backup empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -6127,7 +6127,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases diverged-backup empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --service-timeout)
@@ -6233,7 +6233,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases diverged-backup empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --output)
@@ -6501,7 +6501,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases diverged-backup empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --host-timeout)
@@ -6923,7 +6923,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases diverged-backup empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --host-timeout)
@@ -7079,7 +7079,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases diverged-backup empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)
@@ -7345,7 +7345,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases diverged-backup empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --allow-host)
@@ -7633,7 +7633,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases diverged-backup empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --every)
@@ -8191,7 +8191,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases diverged-backup empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --output)
@@ -8347,7 +8347,7 @@ _quorate() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "active-operator client-outage copy-reaches-original copy-revokes-leases diverged-backup empty-volumes foreign-backup foreign-disk incomplete-backup inexact-moment locked-out-clients newer-backup newer-disk no-upkeep-lock open-access plain-secrets repeated-ids repeated-jobs repeated-tokens revoked-leases running-application sealed-member second-cluster unchecked-objects unfinished-keys unknown-members unproven-backup unproven-id unproven-start unreachable-member unreadable-secrets" -- "${cur}"))
                     return 0
                     ;;
                 --timeout)

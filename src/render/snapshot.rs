@@ -57,6 +57,9 @@ pub fn write_stored_snapshots(
         };
         let state = match (&kept.trouble, kept.verified, &kept.manifest) {
             (Some(trouble), _, _) => format!("NO: {}", escape(trouble)),
+            (None, true, Some(SnapshotManifest { diverged: true, .. })) => {
+                "when saved; members differed".to_owned()
+            }
             (None, true, _) => "when saved".to_owned(),
             (None, false, None) => "no: no manifest".to_owned(),
             (None, false, Some(SnapshotManifest { salvaged: Some(_), .. })) => "no: salvaged".to_owned(),

@@ -191,16 +191,30 @@ fn a_running_server_that_has_applied_a_damaged_entry_is_found() {
         cluster.lab("start", &[&leader]);
         cluster.wait_for_quorum_state("healthy");
     }
-    let file = cluster.home.path("saved.snap");
-    cluster
-        .run(&["snapshot", "save", "--to", file.to_str().expect("UTF-8")])
-        .exits(0)
-        .says(&["different data"]);
-    let mut saved = Vec::new();
-    flate2::read::GzDecoder::new(fs::File::open(file).expect("a snapshot"))
-        .read_to_end(&mut saved)
-        .expect("an archive");
-    assert!(find_last(&saved, "amount-1000").is_some() && find_last(&saved, "amount-9000").is_none());
+    let save_right_value = |name: &str| {
+        let dir = cluster.home.path(name);
+        fs::create_dir(&dir).expect("created");
+        cluster
+            .run(&["snapshot", "save", "--to", dir.to_str().expect("UTF-8")])
+            .exits(0)
+            .says(&["different data"]);
+        let mut files = fs::read_dir(dir).expect("readable").map(|entry| entry.expect("an entry").path());
+        let file = files.find(|path| path.extension().is_some_and(|end| end == "snap")).expect("a snapshot");
+        let mut saved = Vec::new();
+        flate2::read::GzDecoder::new(fs::File::open(&file).expect("readable"))
+            .read_to_end(&mut saved)
+            .expect("an archive");
+        assert!(find_last(&saved, "amount-1000").is_some() && find_last(&saved, "amount-9000").is_none());
+        let verify = ["snapshot", "verify", file.to_str().expect("UTF-8")];
+        cluster.home.run(&verify).exits(0).prints(&["different data"]);
+    };
+    save_right_value("saved");
+    // No log shows the damage, as if the server were on another host.
+    change_file(segment, |bytes| bytes[at + 7] = b'1');
+    let settings = fs::read_to_string(cluster.config()).expect("readable");
+    let declared = format!("snapshots = {:?}\nendpoints =", cluster.home.path("backups"));
+    fs::write(cluster.config(), settings.replacen("endpoints =", &declared, 1)).expect("written");
+    save_right_value("backups");
 }
 
 #[test]

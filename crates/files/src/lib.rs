@@ -13,7 +13,8 @@
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests make the files that they read"))]
 
 use quorate_model::{
-    address, copies, error, facts, failure, profile, quorum, quote, start, stored, text, value,
+    address, advice, copies, error, facts, failure, hazard, profile, quorum, quote, start, stored, text,
+    value,
 };
 
 pub mod os;

@@ -36,6 +36,8 @@ hazard_names! {
     CopyReachesOriginal = "copy-reaches-original",
     /// The copy of a Vault revokes the leases of its original.
     CopyRevokesLeases = "copy-revokes-leases",
+    /// The members had different data when the backup was saved.
+    DivergedBackup = "diverged-backup",
     /// Restored StatefulSets start with empty volumes.
     EmptyVolumes = "empty-volumes",
     /// The backup is of another cluster.

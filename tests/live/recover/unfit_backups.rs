@@ -65,7 +65,7 @@ cases!(a_backup_of_a_restore_that_was_rolled_back_is_not_the_newest {
 });
 
 #[test]
-fn a_prune_keeps_the_last_backup_from_before_a_corrupt_alarm() {
+fn a_backup_under_a_corrupt_alarm_replaces_no_other_and_is_a_hazard() {
     let cluster = start("etcd", versions::etcd(), 1);
     let (config, backups) = name_backups(&cluster);
     let run = |words: &[&str]| with(&cluster, &config, words);
@@ -85,6 +85,16 @@ fn a_prune_keeps_the_last_backup_from_before_a_corrupt_alarm() {
     assert!(cluster.home.path("backups/sound.db").exists());
     set_alarm("DEACTIVATE");
     run(&["check", "--only", "snapshot-age", "--fail-on", "warning"]).exits(1).prints(&["different data"]);
+    let doubtful = format!("{backups}/doubtful.db");
+    run(&["snapshot", "verify", &doubtful]).exits(0).prints(&["the members had different data"]);
+    run(&["snapshot", "list", &backups]).exits(0).prints(&["members differed"]);
+    Ctl::new(&cluster, 0).does(&["del", "", "--from-key"]);
+    let restore = ["snapshot", "restore", &doubtful, "--all-keys", "--yes"];
+    run(&restore).exits(4).says(&["hazard diverged-backup"]);
+    run(&[&restore[..], &["--accept=diverged-backup"]].concat()).exits(0);
+    let recover = ["recover", "plan", "--replace-data", "--assume-no-jobs", "--snapshot"];
+    run(&[&recover[..], &[&doubtful]].concat()).exits(4).says(&["hazard diverged-backup"]);
+    run(&[&recover[..], &[&format!("{backups}/sound.db")]].concat()).exits(0);
     assert!(put(&cluster, "repaired"));
     save("repaired.db");
     prune();

@@ -18,7 +18,13 @@ pub(super) fn compare_etcd_file(path: &Path, files: &mut EtcdFiles) {
     }
     let damage = match read_manifest(path) {
         Ok(None) => return,
-        Ok(Some(SnapshotManifest { content, cluster_id, taken_at, salvaged, .. })) => {
+        Ok(Some(manifest)) => {
+            files.notes.extend(manifest.find_divergence().map(|divergence| FileNote {
+                kind: "diverged".to_owned(),
+                weight: NoteSeverity::Warning,
+                says: divergence.describe(),
+            }));
+            let SnapshotManifest { content, cluster_id, taken_at, salvaged, .. } = manifest;
             files.notes.extend(salvaged.map(|mark| FileNote {
                 kind: "salvaged".to_owned(),
                 weight: if mark.loss.is_empty() { NoteSeverity::Info } else { NoteSeverity::Warning },
@@ -92,6 +98,7 @@ fn read_saved_content(
     let why = match read_manifest(path) {
         Ok(manifest) => {
             let manifest = manifest?;
+            notes.extend(manifest.find_divergence().map(|divergence| divergence.describe()));
             notes.extend(manifest.salvaged.map(|mark| mark.describe()));
             return Some(manifest.content);
         }

@@ -2,8 +2,10 @@
 
 use super::lineage::Lineage;
 use super::origin::ClusterTraits;
+use crate::advice::Advice;
 use crate::facts::{BackendKind, EtcdDatabase, SalvageMark, SnapshotSeal};
 use crate::format::sha256::Sha256;
+use crate::hazard::{Hazard, HazardName};
 use crate::profile::{Consensus, SnapshotFormat};
 use crate::stored::{NewerFormat, StoredFormat};
 use crate::trust;
@@ -111,7 +113,40 @@ pub struct StoredFile {
     pub recipients: Vec<String>,
 }
 
+/// The members had different data when a snapshot was saved. Even a majority can have the wrong data.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Divergence {
+    /// The member that sent the snapshot.
+    member: String,
+}
+
+impl Divergence {
+    fn describe_evidence(&self) -> String {
+        format!("the members had different data when the snapshot was saved from {}", self.member)
+    }
+
+    pub fn describe(&self) -> String {
+        format!("Keys may be missing, or have wrong values: {}.", self.describe_evidence())
+    }
+
+    pub fn to_hazard(&self) -> Hazard {
+        Hazard::new(
+            HazardName::DivergedBackup,
+            "keys may be missing, or have wrong values",
+            self.describe_evidence(),
+            Advice::by_hand(
+                "Compare it with an earlier backup, or with that of another member, and use the right one: \
+                 `quorate snapshot diff FILE FILE`.",
+            ),
+        )
+    }
+}
+
 impl SnapshotManifest {
+    pub fn find_divergence(&self) -> Option<Divergence> {
+        self.diverged.then(|| Divergence { member: self.member.clone() })
+    }
+
     /// Length and SHA-256 of the file beside it.
     pub fn describe_file(&self) -> (u64, &str) {
         match &self.stored {

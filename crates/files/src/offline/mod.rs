@@ -29,9 +29,9 @@ pub use keys::{KeysError, ReadKeys};
 pub use lineage::{Lineage, StoredLandmarks};
 pub use lock_holder::find_server_on;
 pub use manifest::{
-    MANIFEST_SCHEMA, MAX_MANIFEST_BYTES, OtherMember, SnapshotContent, SnapshotFile, SnapshotManifest,
-    Standing, StoredFile, find_newer_manifest, format_file_timestamp, format_position, hash_listing,
-    manifest_path, read_manifest, read_taken_at,
+    Divergence, MANIFEST_SCHEMA, MAX_MANIFEST_BYTES, OtherMember, SnapshotContent, SnapshotFile,
+    SnapshotManifest, Standing, StoredFile, find_newer_manifest, format_file_timestamp, format_position,
+    hash_listing, manifest_path, read_manifest, read_taken_at,
 };
 pub use origin::{ClusterOrigin, ClusterTraits, Declaration, OriginMatch};
 pub use recognise::{EtcdPath, Unrecognised, detect_backend, read_signature, recognise_etcd_path};

@@ -7,7 +7,7 @@ use crate::advice::{Advice, Repeat};
 use crate::facts::{FileFacts, Member, MembershipSource, SalvageMark};
 use crate::format::landmarks::is_birth;
 use crate::hazard::{Hazard, HazardName};
-use crate::offline::{ClusterOrigin, OriginMatch};
+use crate::offline::{ClusterOrigin, Divergence, OriginMatch};
 use crate::plan::Plan;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::value::format_rfc3339;
@@ -28,11 +28,16 @@ pub struct BackupOrigin {
     /// By name, as its manifest has them.
     pub member_ids: BTreeMap<String, String>,
     pub salvaged: Option<SalvageMark>,
+    pub divergence: Option<Divergence>,
 }
 
 impl Situation {
     pub(super) fn find_salvage_mark(&self) -> Option<&SalvageMark> {
         self.backup_origin.as_ref()?.salvaged.as_ref()
+    }
+
+    pub(super) fn find_diverged_backup(&self) -> Option<Hazard> {
+        Some(self.backup_origin.as_ref()?.divergence.as_ref()?.to_hazard())
     }
 
     pub(super) fn is_own_backup(&self, origin: &BackupOrigin) -> bool {

@@ -76,6 +76,7 @@ impl ReadBackup {
         });
         let member_ids = member_ids.collect();
         let salvaged = manifest.as_ref().and_then(|manifest| manifest.salvaged.clone());
+        let divergence = manifest.as_ref().and_then(|manifest| manifest.find_divergence());
         let (cluster, time) = match manifest {
             Some(manifest) => (ClusterOrigin::from_manifest(&manifest), Some(manifest.taken_at)),
             None => match find_saving_plan(saved) {
@@ -92,6 +93,7 @@ impl ReadBackup {
             may_be_foreign,
             member_ids,
             salvaged,
+            divergence,
         });
         Ok(backup)
     }

@@ -200,7 +200,8 @@ pub(crate) fn find_unread_lists<'a>(
             unread.join("; "),
             Advice::by_hand(
                 "Let its `service` start it with `zkServer.sh start FILE`, or with systemd. Otherwise make sure that its zoo.cfg has \
-                 the `server.N` lines of all members, in its `dynamicConfigFile` if it names one, and accept the hazard then.",
+                 the `server.N` lines of all members, in its `dynamicConfigFile` if it names one, and accept the hazard then. \
+                 A new server gets the client ports of most others, and closes any other port of its line.",
             ),
         )
     })

@@ -76,7 +76,8 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome 
         }
         let store = native.settings.known().and_then(|settings| settings.log_store.as_deref());
         if let Some(why) = native.here.reason().filter(|_| store.is_some_and(|store| store != "boltdb")) {
-            tally.add_gap_out_of_sight(Reason::about("whether its log is undamaged", why), Severity::Info);
+            let what = "whether its log is undamaged (--deep compares its keys with those of the others)";
+            tally.add_gap_out_of_sight(Reason::about(what, why), Severity::Info);
         }
         if let Some(metrics) = metrics {
             tally.add_problems(metrics_problems(metrics, policy, recreate_log));

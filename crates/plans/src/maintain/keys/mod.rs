@@ -256,6 +256,8 @@ impl<'a> KeyRestore<'a> {
             OriginDoubt::Hazard(hazard) if !self.hazards.contains(&hazard) => self.hazards.push(hazard),
             OriginDoubt::None | OriginDoubt::Note(_) | OriginDoubt::Hazard(_) => {}
         }
+        let diverged = origin::find_diverged_backup(&saved.backup);
+        self.hazards.extend(diverged.filter(|hazard| !self.hazards.contains(hazard)));
         if !selected.ends_at_deletion {
             self.unseen_since = self.unseen_since.into_iter().chain([saved.table.last.position]).min();
         }

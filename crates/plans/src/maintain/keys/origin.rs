@@ -59,6 +59,11 @@ pub(super) fn check_origin(
     }
 }
 
+/// A manifest that cannot be read has already failed the verification of the backup.
+pub(super) fn find_diverged_backup(backup: &OpenedBackup) -> Option<Hazard> {
+    Some(read_manifest(backup.path()).ok()??.find_divergence()?.to_hazard())
+}
+
 /// By names, ids and addresses, which only find candidates.
 pub fn compare_backup(backup: &OpenedBackup, facts: &Facts, machine: &str) -> Result<OriginMatch, Failure> {
     let own = ClusterOrigin::from_facts(facts, machine);

@@ -112,6 +112,7 @@ impl Trial<'_> {
                 )
             }));
         }
+        report.defects.extend(self.situation.find_diverged_backup());
         if self.backup_login.is_some() {
             report.statements.push(Statement::about_cluster(
                 StatementKind::BackupLogin,

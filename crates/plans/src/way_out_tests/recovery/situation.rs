@@ -204,6 +204,7 @@ impl World {
             may_be_foreign,
             member_ids: Default::default(),
             salvaged: None,
+            divergence: None,
         };
         if [BACKUP, REPOSITORY].map(Path::new).contains(&path) {
             let voters = || replica.voters.iter().flatten();
