@@ -150,6 +150,41 @@ class ListedPorts(unittest.TestCase):
         self.assert_listening((1, 4, 5))
         self.assert_kept(4)
 
+    def show_settings(self, number):
+        """Only the name and the argument of the script tell quorate where the zoo.cfg is."""
+        home, config = self.dir / str(number), self.dir / "quorate.toml"
+        (home / "zkServer.sh").write_text(f"#!/bin/sh\nexec sh {home}/start\n")
+        (home / "zkServer.sh").chmod(0o755)
+        config.write_text(config.read_text().replace(f"sh {home}/start", f"{home}/zkServer.sh start {home}/zoo.cfg"))
+
+    def test_the_settings_of_a_server_without_myid_are_read(self):
+        self.run_shell("sh 3/stop; rm -r 3")
+        self.install(3, (3,))
+        self.run_shell("rm 3/data/myid")
+        self.show_settings(3)
+        wait("the others have a leader", lambda: self.check("prod")[0]["quorum"]["state"] == "at-risk")
+        self.quorate("member", "replace", "server.3", "--yes", codes=[4], says=["lacks its own line, or that of a voter"])
+        self.list_members(3, (1, 2, 3))
+        self.quorate("member", "replace", "server.3", "--yes")
+        self.assert_kept(3)
+
+    def test_a_single_voter_gets_a_second_one(self):
+        self.run_shell("sh 2/stop; sh 3/stop; rm -r 2/data/version-2 3/data/version-2")
+        self.declare((1,))
+        self.quorate("recover", "run", "--yes", "--alone", "--assume-dead=server.2,server.3")
+        self.install(4, (1, 4))
+        self.declare((1, 4))
+        self.show_settings(4)
+        host, lines = self.name_host(4), self.dir / "4/zoo.cfg.dynamic"
+        lines.write_text(lines.read_text().replace(f";{host}:2181;", ";;"))
+        add = ("member", "add", "server.4", f"--peer-urls={host}:2888,{host}:3888", "--yes")
+        self.quorate(*add, codes=[4], says=["open a client port without TLS", "standaloneEnabled=false"])
+        self.list_members(4, (1, 4))
+        self.run_shell("echo >>4/zoo.cfg; echo standaloneEnabled=false >>4/zoo.cfg")
+        self.quorate(*add)
+        self.assert_listening((1, 4))
+        self.assert_kept(4)
+
     def test_a_retired_address_that_does_not_answer_is_unknown(self):
         config, retired = self.dir / "quorate.toml", f'retired_endpoints.20270108t031502z-9f2c = ["{self.name_host(4)}:2181"]'
         config.write_text(config.read_text().replace("\nendpoints =", f"\n{retired}\nendpoints ="))

@@ -11,7 +11,8 @@ use crate::versions;
 fn stop_at_start_of(cluster: &Cluster, lost: usize) -> String {
     let name = format!("n{}", lost + 1);
     let config = config_with_command(cluster, "broken.toml", &name, "start", "false");
-    let stopped = with(cluster, &config, &["recover", "run", "--yes"]).exits(75);
+    // That command hides the zoo.cfg of ZooKeeper.
+    let stopped = with(cluster, &config, &["recover", "run", "--yes", "--accept=unproven-start"]).exits(75);
     stopped.says(&["recover resume", &format!("--assume-dead={name}")]);
     config
 }

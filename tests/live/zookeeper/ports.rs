@@ -52,6 +52,8 @@ cases!(tls_ports_in_server_lines {} matrix {
     checks("test_checks_find_both_ports_and_read_the_page"),
     changes("test_changes_of_members_and_a_recovery_keep_the_ports"),
     reinstalled("test_a_host_that_was_installed_again_is_not_started_unseen"),
+    without_myid("test_the_settings_of_a_server_without_myid_are_read"),
+    single_voter("test_a_single_voter_gets_a_second_one"),
     retired("test_a_retired_address_that_does_not_answer_is_unknown"),
     new_server("test_a_new_server_that_lists_only_itself_is_not_started_unseen"),
 });

@@ -75,7 +75,7 @@ pub(super) const PROFILE: Profile = Profile {
     },
     words: SystemWords {
         after_removal: Some(
-            "Its server keeps running and follows without a vote: stop it, and disable its service.",
+            "Until its server is stopped, it follows without a vote: stop it, and disable its service.",
         ),
         serves_alone: (
             "lists no other server",

@@ -39,7 +39,8 @@ pub fn inspect_machines(
     for (name, host) in hosts {
         let Some(at) = machines.iter().position(|machine| *machine == host) else { continue };
         let endpoint = target.members.get(name).and_then(|declared| declared.endpoint.as_deref());
-        let mut answer = pick_server(found[at].as_ref(), name, endpoint, target.backend, hosts);
+        let mut answer = pick_server(found[at].as_ref(), name, endpoint, target.backend, hosts)
+            .and_then(|server| reject_stranger(server, target.members.get(name)));
         if let (Ok(server), Some(declared)) = (&mut answer, target.members.get(name))
             && server.member.service.is_none()
         {
@@ -64,6 +65,26 @@ async fn inspect_machine(at: &HostSpec) -> Result<Inventory, ErrorChain> {
     discovery::find_servers(host.as_ref(), at, true, deadline).await.map_err(ErrorChain::from)
 }
 
+fn has_other_port(server: &InstalledServer, endpoint: Option<&str>) -> bool {
+    endpoint.is_some_and(|url| url.rsplit(':').next() != server.endpoint.rsplit(':').next())
+}
+
+/// While a member is down, the only server of its name may be that of another cluster.
+fn reject_stranger(server: InstalledServer, declared: Option<&DeclaredMember>) -> MachineAnswer {
+    let is_stranger = declared.is_some_and(|declared| {
+        declared.data_dir.is_some()
+            && declared.data_dir != server.member.data_dir
+            && has_other_port(&server, declared.endpoint.as_deref())
+    });
+    if is_stranger {
+        let found = &server.endpoint;
+        return Err(format_err!(
+            "only a server with another data directory and port was found there, at {found}"
+        ));
+    }
+    Ok(server)
+}
+
 /// The server with this name, else the only one of its system that is not another member.
 fn pick_server(
     found: Result<&Inventory, &ErrorChain>,
@@ -76,10 +97,10 @@ fn pick_server(
     let of_system: Vec<&InstalledServer> =
         found.servers.iter().filter(|server| server.backend == backend).collect();
     // Two clusters on one machine can have the same names, but not the same ports.
-    let has_other_port = |server: &&&InstalledServer| {
-        endpoint.is_some_and(|url| url.rsplit(':').next() != server.endpoint.rsplit(':').next())
-    };
-    let by_name = of_system.iter().filter(|server| server.name == name).min_by_key(has_other_port);
+    let by_name = of_system
+        .iter()
+        .filter(|server| server.name == name)
+        .min_by_key(|server| has_other_port(server, endpoint));
     let complete = |server: &InstalledServer| match server.find_denial() {
         Some(denial) => Err(format_err!("{denial}: use --sudo")),
         None => Ok(server.clone()),

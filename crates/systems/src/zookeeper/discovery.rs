@@ -103,6 +103,7 @@ pub(super) async fn describe_server(
     let dynamic = dynamic.unwrap_or_default();
     let list = parse_member_list(&dynamic).or_else(|| parse_member_list(&text)).unwrap_or_default();
     let endpoint = choose_endpoint(&settings, id.as_ref().and_then(|id| list.servers.get(id)))
+        .or_else(|why| guess_own_endpoint(&list).filter(|_| id.is_none() && unread.is_none()).ok_or(why))
         .map_err(|why| unread.clone().map_or(SettingsError::Unusable(why), SettingsError::Denied))?;
     let tls = match endpoint.starts_with(TLS_SCHEME) {
         true => find_stores(&settings, &config, server),
@@ -202,6 +203,14 @@ fn list_tls_needs(get: impl Fn(&str) -> Option<String>) -> Vec<TlsNeed> {
         ]
     };
     quorum.into_iter().chain(client).flat_map(list_stores).flatten().collect()
+}
+
+/// A server that has lost its disk has no `myid`, and so no line of its own. It cannot start, but its settings are still needed.
+fn guess_own_endpoint(list: &ZookeeperConfig) -> Option<String> {
+    let line = list.servers.values().next()?;
+    let scheme = if line.client.is_some() { "" } else { TLS_SCHEME };
+    let port = line.client.as_ref().or(line.secure_client.as_ref())?.rsplit(':').next()?;
+    Some(format!("{scheme}127.0.0.1:{port}"))
 }
 
 /// Where a line has no client address, its server probably has the port of this one.

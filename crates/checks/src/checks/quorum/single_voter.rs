@@ -23,10 +23,10 @@ pub(super) const CHECK: Check = Check {
                    backups are taken and that a restore was tested.",
             ),
             zookeeper: Fix::changing_members(
-                "Add two servers: put the same three server.N lines in every zoo.cfg, restart the existing \
-                        server, then start the new servers one at a time. Never start both new servers while the \
-                        existing one is down or standalone: they would elect a leader without data. Or make sure \
-                        that backups are taken and that a restore was tested.",
+                "Add two servers, one after the other: with `quorate member add` if reconfigEnabled is true, and otherwise as \
+                    step 5 of the runbook shows. Never start both new servers while the existing one is down or \
+                    standalone: they would elect a leader without data. Or make sure that backups are taken and that a \
+                    restore was tested.",
             ),
             consul: Fix::changing_members(
                 "Add two servers, one after the other: wait until each one is a voter. Or make sure that \

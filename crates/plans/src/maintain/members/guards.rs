@@ -165,7 +165,12 @@ impl Joining<'_> {
         {
             let others =
                 listed.keys().filter(|other| *other != id).filter_map(|other| config.parse_line(other));
-            return self.check_ports(config, &others.collect::<Vec<_>>());
+            let is_new_number = self.old.is_none_or(|old| old.id != id);
+            if !is_new_number {
+                return Ok(());
+            }
+            let ports = self.check_ports(config, &others.collect::<Vec<_>>());
+            return Refusal::join([ports, self.check_may_observe(upkeep, config)]);
         }
         refuse(
             format!(
@@ -179,24 +184,42 @@ impl Joining<'_> {
         )
     }
 
-    /// A new number gets the kinds of ports that most servers have, and its server then closes the others.
-    fn check_ports(&self, config: &ServerConfig, others: &[ServerLine]) -> Result<(), Refusal> {
-        let own = self
-            .server_id
-            .filter(|id| self.old.is_none_or(|old| old.id != *id))
-            .and_then(|id| config.parse_line(id));
-        let Some((own, usual)) = own.zip(ServerLine::find_usual(others.iter())) else { return Ok(()) };
-        let mut kinds = own.list_port_kinds().into_iter().zip(usual.list_port_kinds());
-        if !kinds.any(|(has, gets)| has && !gets) {
+    /// A new number joins as an observer. With a list of one voter and an observer, its election thread dies
+    /// (`QuorumPeerConfig.parseDynamicConfig`).
+    fn check_may_observe(&self, upkeep: &Upkeep<'_>, config: &ServerConfig) -> Result<(), Refusal> {
+        let staying =
+            upkeep.facts.common.voters().filter(|voter| self.old.is_none_or(|old| old.id != voter.id));
+        if staying.count() > 1
+            || config.find_property("zookeeper.standaloneEnabled").as_deref() == Some("false")
+        {
             return Ok(());
         }
         refuse(
             format!(
-                "{} would close a client port: its line has one that most servers lack, and it gets their ports",
+                "{} cannot join a single voter while `standaloneEnabled` is true, which is the default",
                 self.name
             ),
             format!(
-                "Give its line the ports of the others in the list of {} on {}. Add the port afterwards with `reconfig -add` of zkCli.sh.",
+                "Set `standaloneEnabled=false` in {} on {}.",
+                config.path.display(),
+                self.machine.site.host
+            ),
+        )
+    }
+
+    /// A new number gets the kinds of ports that most servers have, whatever its own line has.
+    fn check_ports(&self, config: &ServerConfig, others: &[ServerLine]) -> Result<(), Refusal> {
+        let own = self.server_id.and_then(|id| config.parse_line(id));
+        let Some((own, usual)) = own.zip(ServerLine::find_usual(others.iter())) else { return Ok(()) };
+        let effect = match (own.list_port_kinds(), usual.list_port_kinds()) {
+            ([true, _], [false, _]) | ([_, true], [_, false]) => "close a client port",
+            ([false, true], [true, _]) => "open a client port without TLS",
+            _ => return Ok(()),
+        };
+        refuse(
+            format!("{} would {effect}: a new server gets the ports of most others", self.name),
+            format!(
+                "Give its line the ports of the others in the list of {} on {}. Change them afterwards with `reconfig -add` of zkCli.sh.",
                 config.path.display(),
                 self.machine.site.host
             ),

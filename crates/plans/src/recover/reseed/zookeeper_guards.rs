@@ -40,7 +40,7 @@ impl ServerConfig {
     }
 
     /// A setting that zoo.cfg has and the server does not know becomes a property with the prefix `zookeeper.`.
-    pub(in crate::recover) fn find_property(&self, key: &str) -> Option<String> {
+    pub(crate) fn find_property(&self, key: &str) -> Option<String> {
         let in_file = key.strip_prefix("zookeeper.").and_then(|key| parse_settings(&self.text).remove(key));
         in_file.or_else(|| self.properties.get(key).cloned()).map(|value| value.to_ascii_lowercase())
     }
