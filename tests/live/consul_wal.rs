@@ -215,6 +215,8 @@ fn a_running_server_that_has_applied_a_damaged_entry_is_found() {
     let declared = format!("snapshots = {:?}\nendpoints =", cluster.home.path("backups"));
     fs::write(cluster.config(), settings.replacen("endpoints =", &declared, 1)).expect("written");
     save_right_value("backups");
+    cluster.run(&["member", "replace", &name, "--even-if-alive", "--yes"]).exits(0);
+    assert_eq!(judge(&["--deep"]), ["", ""]);
 }
 
 #[test]

@@ -10,7 +10,7 @@ use crate::failure::Failure;
 use crate::finding::{Finding, Status};
 use crate::policy::Policy;
 use crate::render::escape;
-use crate::suggest::check_hint;
+use crate::suggest::{check_hint, suggest_command};
 use crate::target::Target;
 
 /// Refuses unless the user has chosen a side, by `--member` or by an only endpoint; then it warns. Returns that side as a target of its
@@ -29,7 +29,8 @@ pub(super) fn choose_side(
             context.notify(
                 "warning: the members have different data, so a prune keeps the last snapshot from before. Save each member with --member.",
             );
-            context.advise(&Advice::from("hint:").and(check_hint(target)));
+            let check = suggest_command("check --deep", target, &[]);
+            context.advise(&Advice::offer("hint: find the member that differs: ", check));
         }
         return Ok(None);
     };

@@ -20,7 +20,7 @@ use crate::consent::Consent;
 use crate::error::format_err;
 use crate::facts::Member;
 use crate::failure::Failure;
-use crate::hazard::{Hazard, HazardRecord};
+use crate::hazard::{Hazard, HazardName, HazardRecord};
 use crate::host::HostSpec;
 use crate::lab::servers::ServerSearch;
 use crate::plan::driver::free_space_near;
@@ -60,8 +60,14 @@ impl Obstacle {
     }
 
     pub(super) fn from_defect(hazard: &Hazard) -> Obstacle {
-        let HazardRecord { harm, evidence, .. } = &hazard.record;
-        Obstacle { why: format!("{harm}, because {evidence}"), fix: Advice::default() }.of_backup()
+        let HazardRecord { name, harm, evidence } = &hazard.record;
+        let fix = match name {
+            HazardName::DivergedBackup => {
+                "First repair the member that differs: `quorate check --deep` names it.".into()
+            }
+            _ => Advice::default(),
+        };
+        Obstacle { why: format!("{harm}, because {evidence}"), fix }.of_backup()
     }
 
     fn list(refusal: &Refusal) -> Vec<Obstacle> {

@@ -111,7 +111,7 @@ impl Membership for Consul {
 
     fn learner_progress(&self, facts: &Facts, id: &str) -> Option<String> {
         let health = facts.native.consul()?.health.known()?.servers.get(id)?;
-        let stable = health.stable_seconds.filter(|_| health.healthy)?;
+        let stable = health.stable_seconds.filter(|seconds| health.healthy && *seconds > 0.0)?;
         Some(format!("it has been healthy for {stable:.0} s"))
     }
 

@@ -103,7 +103,10 @@ impl Membership for Vault {
 
     fn learner_progress(&self, facts: &Facts, id: &str) -> Option<String> {
         let health = facts.native.vault()?.health.known()?.servers.get(id)?;
-        Some(format!("it has been healthy for {:.0} s", health.stable_seconds.filter(|_| health.healthy)?))
+        Some(format!(
+            "it has been healthy for {:.0} s",
+            health.stable_seconds.filter(|seconds| health.healthy && *seconds > 0.0)?
+        ))
     }
 
     fn join_settings(&self, _: &ListedMembers, name: &str, _: &[String]) -> JoinSettings {

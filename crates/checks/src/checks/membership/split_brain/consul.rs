@@ -25,10 +25,35 @@ const LEAVE_BOTH: Fix = Fix::changing_members(
 
 pub(super) fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     let outcome = judge_addresses(consul, facts);
-    match servers_in_two_clusters(consul).or_else(|| find_leader_apart(facts)) {
+    match servers_in_two_clusters(consul)
+        .or_else(|| find_leader_apart(facts))
+        .or_else(|| find_older_leader(consul, facts))
+    {
         Some(problem) => outcome.with_problem(problem),
         None => outcome,
     }
+}
+
+/// More entries than a cluster commits between the answers of two servers. A restore raises the index by far more.
+const MOST_ENTRIES_IN_FLIGHT: u64 = 1_000_000;
+
+const LEAVE_OLD_DISKS: Fix = Fix::changing_members(
+    "Stop the clients: the leader has a disk from before a restore, and overwrites the others. Restore the newest backup: \
+     `quorate recover run --snapshot FILE --replace-data`.",
+);
+
+/// A leader has each committed entry of its own history.
+fn find_older_leader(consul: &ConsulFacts, facts: &CommonFacts) -> Option<Problem> {
+    let (leader, native) = consul.leader(facts)?;
+    let end = native.raft.known()?.last_log_index;
+    let ahead = consul.responding_members(facts).filter(|(_, native)| {
+        native.raft.known().is_some_and(|raft| raft.commit_index.saturating_sub(end) > MOST_ENTRIES_IN_FLIGHT)
+    });
+    let ahead: Vec<String> = ahead.map(|(member, _)| member.label()).collect();
+    let message = "the leader {leader} is of an older history than {ahead}: its log ends before what was committed there";
+    let problem = Problem::new(Severity::Critical, message).with_prohibitions([Prohibition::MemberChange]);
+    let problem = problem.with_value("leader", leader.label()).with_remedy(LEAVE_OLD_DISKS);
+    (!ahead.is_empty()).then(|| problem.with_value("ahead", ahead))
 }
 
 /// Every leader that sees a new server adds it to its own cluster.
@@ -166,6 +191,18 @@ mod tests {
             servers.iter_mut().for_each(|server| server.id.push('x'));
         }
         assert_problems(&CHECK, &nameless, &[Severity::Critical]);
+    }
+
+    #[test]
+    fn a_leader_with_a_disk_from_before_a_restore() {
+        for (ahead, expected) in [(20_700_012, &[Severity::Critical][..]), (50_000, &[])] {
+            let mut sample = consul_cluster(3);
+            let Observed::Known(raft) = &mut sample.consul_member_mut("n3").raft else {
+                unreachable!("it answers")
+            };
+            raft.commit_index += ahead;
+            assert_problems(&CHECK, &sample, expected);
+        }
     }
 
     #[test]
