@@ -28,7 +28,7 @@ use crate::recover::readiness::find_enclosing_member;
 use crate::repository::{Access, BackupInventory, ReadEffort, Recipients, observe_backups};
 use crate::service::LogSource;
 use crate::site::machine::{
-    Doubt, MachineLook, add_members_here, find_damage, find_runs_of_new_members, list_silent_machines,
+    Doubt, MachineLook, add_members_here, find_runs_of_new_members, inspect_disk, list_silent_machines,
     look_at_machines, look_at_member,
 };
 use crate::snapshot::ServingCluster;
@@ -229,7 +229,7 @@ pub async fn add_machines(target: &Target, facts: &mut Facts, options: &ObserveO
             && disk.has_data
         {
             let deadline = deadline.limited_to(DAMAGE_TIMEOUT);
-            disk.is_damaged = find_damage(&target.members[&name], facts.taken_at, deadline).await;
+            inspect_disk(disk, &target.members[&name], facts.taken_at, deadline).await;
         }
         machines.insert(name, machine);
     }

@@ -240,6 +240,43 @@ class Forks(VaultTest):
         self.quorate("member", "replace", "n2", "--yes")
         self.assert_whole()
 
+    def test_a_majority_of_disks_from_before_a_recovery_is_not_to_be_unsealed(self):
+        self.start_cluster()
+        n1, n2, _ = self.servers
+        self.lose_quorum([n1, n2])
+        self.quorate("recover", "run", "--yes")
+        self.write()
+        self.holds_keys = False
+        for server in (n1, n2):
+            server.kill()
+            shutil.rmtree(server.data)
+            (server.dir / "lost").rename(server.data)
+            server.start()
+        until("none is active", lambda: [server.health() for server in self.servers] == [503, 503, 429])
+        refusal = ["n1, n2 is from before a recovery", "--assume-dead=n1,n2"]
+        screen = self.quorate("check", "--timeout=8s", codes=[2], says=["from before a recovery", "quorate recover run"])
+        self.assertNotIn("operator unseal", screen + self.quorate("recover", "run", "--yes", codes=[4], says=refusal))
+        n1.kill()
+        n2.kill()
+        self.quorate("recover", "run", "--yes", codes=[4], says=refusal)
+        self.holds_keys = True
+        self.quorate("recover", "run", "--yes", "--assume-dead=n1,n2")
+        self.assert_whole()
+
+    def test_the_disk_of_a_cluster_of_its_own_is_not_to_be_started(self):
+        self.start_cluster(transit=True)
+        n2 = self.servers[1]
+        n2.lose_disk()
+        n2.start()
+        until("it waits to be initialized", lambda: n2.health() == 501)
+        n2.ask("sys/init", {"recovery_shares": 1, "recovery_threshold": 1})
+        until("it is active", lambda: n2.health() == 200)
+        n2.kill()
+        screen = self.quorate("check", "--timeout=8s", codes=(1, 2), says=["a cluster of its own", "quorate member replace prod n2"])
+        self.assertNotIn("Start it", screen)
+        self.quorate("member", "replace", "n2", "--yes")
+        self.assert_whole()
+
     def test_a_rotation_of_keys_that_keeps_the_unseal_keys_is_no_rekey(self):
         self.start_cluster(1)
         self.quorate("backup")

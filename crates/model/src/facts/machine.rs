@@ -152,6 +152,9 @@ pub struct DiskState {
     pub foreign_file: Option<(String, String)>,
     /// Whether `inspect` finds damage; `None` if the files were not read.
     pub is_damaged: Option<bool>,
+    /// Whether the member list in Vault's files was read, and has a single server.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub lists_one_server: bool,
     /// Whether ZooKeeper's dataLogDir is its dataDir under another name.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_log_dir_alias: bool,

@@ -75,7 +75,7 @@ pub(super) const PROFILE: Profile = Profile {
     },
     words: SystemWords {
         after_removal: Some(
-            "From Vault 1.19 on, its server seals itself. Stop it: it can join again only with an empty data directory.",
+            "From Vault 1.19 on, its server seals itself; one of OpenBao does not. Stop it: it can join again only with an empty data directory.",
         ),
         serves_alone: ("has -dev or -recovery", "Remove that option from"),
         stop_bootstrap: Some(

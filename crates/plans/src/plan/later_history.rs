@@ -4,7 +4,7 @@
 use super::position::{CopyReader, find_first_transaction, find_transaction};
 use super::{MemberDirs, Position};
 use crate::copies::{DataCopy, DatedEntry, LogTimes, MemberList, Rebirth, relate};
-use crate::facts::{CommonFacts, Facts, LogPosition, Member, NativeFacts, Role, StartFacts};
+use crate::facts::{BackendKind, CommonFacts, Facts, LogPosition, Member, NativeFacts, Role, StartFacts};
 use crate::format::consul::TERM_JUMP;
 use crate::format::zookeeper::TxnHeader;
 use crate::host::Hosts;
@@ -12,6 +12,7 @@ use crate::profile::{Consensus, LogFormat};
 use crate::target::Target;
 use crate::transport::Deadline;
 use futures_util::future::join_all;
+use futures_util::stream::{FuturesUnordered, StreamExt};
 
 pub(crate) fn to_dated(header: TxnHeader) -> DatedEntry {
     DatedEntry { zxid: header.zxid.0, time_ms: header.time_ms }
@@ -56,26 +57,47 @@ pub(crate) async fn compare_history(
     start.later_histories = found.unwrap_or_default();
 }
 
-/// Whether the log of this member ends before a recovery that has locked it out. Only a recovery raises the term by so much.
+/// Whether a recovery lies between a log that ends in `term` and the term `newest`. Only a recovery raises the term by so much.
+pub(crate) fn is_locked_out(backend: BackendKind, term: u64, newest: u64) -> bool {
+    const MOST_MISSED_ELECTIONS: u64 = 1000;
+    // The log of a server that waits to join has at most the first member list, in term 1.
+    backend.profile().recovery.renews_peer_keys
+        && newest >= TERM_JUMP
+        && term > 1
+        && newest.saturating_sub(term) > MOST_MISSED_ELECTIONS
+}
+
+/// Whether the log of this member ends before a recovery that has locked it out. Without a leader, the other disks tell, unless
+/// a run is still changing them.
 pub(crate) async fn precedes_recovery(
     name: &str,
+    is_in_run: bool,
     facts: &CommonFacts,
     target: &Target,
     hosts: &Hosts,
 ) -> Option<bool> {
-    const MOST_MISSED_ELECTIONS: u64 = 1000;
-    let leader = facts.reachable_members().find(|member| member.role == Role::Leader)?;
-    let is_recovered =
-        |term: &&u64| target.backend.profile().recovery.renews_peer_keys && **term >= TERM_JUMP;
-    let term = leader.term.known().filter(is_recovered)?;
-    let member = target.members.get(name)?;
-    let spec = member.host.as_ref()?;
-    let at = MemberDirs { host: spec.name(), dir: member.data_dir.as_ref()?.join("raft"), wal_dir: None };
-    let host = hosts.open(spec).ok()?;
-    let end =
-        CopyReader { host: host.as_ref(), backend: target.backend, at: &at }.read_position().await.ok()??;
-    // The log of a server that waits to join has at most the first member list, in term 1.
-    Some(end.term > 1 && term.saturating_sub(end.term) > MOST_MISSED_ELECTIONS)
+    if !target.backend.profile().recovery.renews_peer_keys {
+        return None;
+    }
+    let read_term = async |name: &str| {
+        let member = target.members.get(name)?;
+        let spec = member.host.as_ref()?;
+        let at = MemberDirs { host: spec.name(), dir: member.data_dir.as_ref()?.join("raft"), wal_dir: None };
+        let host = hosts.open(spec).ok()?;
+        let reader = CopyReader { host: host.as_ref(), backend: target.backend, at: &at };
+        Some(reader.read_position().await.ok()??.term)
+    };
+    if let Some(leader) = facts.reachable_members().find(|member| member.role == Role::Leader) {
+        let newest = leader.term.known().filter(|term| **term >= TERM_JUMP)?;
+        return Some(is_locked_out(target.backend, read_term(name).await?, *newest));
+    }
+    let term = read_term(name).await.filter(|_| !is_in_run)?;
+    // One newer disk is enough, so a host that does not answer must not hold up the others.
+    let others = target.members.keys().filter(|other| *other != name);
+    let terms: FuturesUnordered<_> = others.map(|other| read_term(other)).collect();
+    let is_newer =
+        |newest: Option<u64>| newest.is_some_and(|newest| is_locked_out(target.backend, term, newest));
+    Some(terms.any(|newest| std::future::ready(is_newer(newest))).await)
 }
 
 /// Raft entries have no time, so there it shows only while the stopped member is ahead of the leader, or if etcd lists it as never

@@ -10,6 +10,7 @@ use super::lost_members::{
 use super::situation::Situation;
 use crate::advice::{Advice, advice};
 use crate::facts::{BackendKind, CommonFacts, Member};
+use crate::plan::later_history::is_locked_out;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::profile::JoinMethod;
 use crate::quorum::have_quorum;
@@ -88,11 +89,15 @@ pub(super) fn classify_members<'a>(
     let silent: Vec<&Member> = common.members.iter().filter(counts).collect();
     // Members of etcd store each other's addresses where no operator can correct them.
     if !classifier.rules.makes_new_cluster && classifier.can_elect(answering.iter().copied()) {
+        check_none_locked_out(situation, answering.iter().copied())?;
         return Err(refuse_running_majority(common, answering.len()));
     }
     let able = answering.iter().chain(silent.iter().filter(|member| classifier.may_start(member)));
     let is_enough =
-        classifier.can_elect(able.copied()) && !situation.ends_quorum && !situation.replaces_run();
+        classifier.can_elect(able.clone().copied()) && !situation.ends_quorum && !situation.replaces_run();
+    if is_enough {
+        check_none_locked_out(situation, able.copied())?;
+    }
     classifier.check_lost(&silent, is_enough)?;
     check_no_unmanaged_server(situation, common)?;
     let disks =
@@ -207,6 +212,38 @@ impl<'a> Classifier<'a> {
         Refusal::join(std::iter::once(startable).chain(waiting.into_iter().map(Err)))?;
         if unproven.is_empty() { Ok(()) } else { Err(refuse_unproven_members(situation, &unproven)) }
     }
+}
+
+/// `voters` are enough to elect a leader. Those with a disk from before a recovery cannot join the others, but can outvote them.
+fn check_none_locked_out<'m>(
+    situation: &Situation,
+    voters: impl Iterator<Item = &'m Member>,
+) -> Result<(), Refusal> {
+    let terms = situation.copies.values().filter_map(|copy| Some(copy.position?.term));
+    let (backend, newest) = (situation.facts.common.backend, terms.max().unwrap_or_default());
+    let is_old = |voter: &&Member| {
+        situation.find_position(&voter.name).is_some_and(|end| is_locked_out(backend, end.term, newest))
+    };
+    let old: Vec<&Member> = voters.filter(is_old).collect();
+    if old.is_empty() {
+        return Ok(());
+    }
+    let names: Vec<String> = old.iter().map(|voter| voter.label()).collect();
+    let first = match old.iter().any(|voter| voter.reachable) {
+        true => Advice::by_hand("Do not unseal such a server, but stop it."),
+        false => "Do not start such a server.".into(),
+    };
+    Err(Refusal::new(
+        RefusalRule::Undecided,
+        format!(
+            "the data of {} is from before a recovery, and another disk has the recovered data",
+            names.join(", ")
+        ),
+        first.and(
+            Advice::offer("To continue with the recovered data: ", situation.repeat_with_dead(&names))
+                .say("."),
+        ),
+    ))
 }
 
 fn refuse_other_history(situation: &Situation, name: &String) -> Refusal {

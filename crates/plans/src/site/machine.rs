@@ -9,7 +9,7 @@ mod runs;
 mod tls_files;
 
 pub use boot::read_boot_starts;
-pub use disk::find_damage;
+pub use disk::inspect_disk;
 pub use doubt::Doubt;
 pub use here::{add_all_members_here, add_members_here};
 pub use runs::find_runs_of_new_members;
@@ -261,9 +261,9 @@ async fn compare_history(
     deadline: Deadline,
 ) {
     let deadline = deadline.limited_to(deadline.remaining() / 2);
-    machine.has_data_from_before_recovery =
-        deadline.run(later_history::precedes_recovery(name, &facts.common, target, hosts)).await
-            == Some(Some(true));
+    let precedes =
+        later_history::precedes_recovery(name, machine.run.is_some(), &facts.common, target, hosts);
+    machine.has_data_from_before_recovery = deadline.run(precedes).await == Some(Some(true));
     if let Some(start) =
         machine.start.as_mut().filter(|_| machine.activity.known() == Some(&ServerActivity::Stopped))
     {

@@ -81,7 +81,9 @@ fn judge(facts: &CommonFacts, consul: Option<&ConsulFacts>) -> Outcome {
                 gaps.push(Gap::new(Some(name.clone()), Reason::about("its machine", why), Severity::Warning))
             }
             Observed::Known(machine) => {
-                let severity = if machine.is_called_by_other_cluster { Severity::Critical } else { severity };
+                let serves_other_data = machine.is_called_by_other_cluster
+                    || machine.has_data_from_before_recovery && diagnosis::is_unsealed(facts, name);
+                let severity = if serves_other_data { Severity::Critical } else { severity };
                 let found = diagnose(facts, consul, name, machine)
                     .or_else(|| diagnose_datacenter(consul?, facts, name, machine))
                     .or_else(|| {

@@ -1,7 +1,7 @@
 //! The data directory of a member that does not serve.
 
 use crate::error::ErrorChain;
-use crate::facts::{BackendKind, DiskState, FilesVerdict, Observed};
+use crate::facts::{BackendKind, DiskState, FileFacts, FilesVerdict, Observed};
 use crate::host::{Host, HostError, HostSpec};
 use crate::offline::{ReadOptions, read_files};
 use crate::plan::driver::free_space_near;
@@ -42,6 +42,7 @@ pub(super) async fn read_disk(
         free_bytes: free.ok(),
         foreign_file,
         is_damaged: None,
+        lists_one_server: false,
         is_log_dir_alias: is_log_dir_alias == Some(true),
         is_read_only: is_read_only == Some(true),
     }))
@@ -98,14 +99,21 @@ async fn find_foreign_file(
     found.split_once(' ').map(|(owner, path)| (path.to_owned(), owner.to_owned()))
 }
 
-/// Whether `inspect` finds damage. `None` if the files are on another machine, or take too long to read.
-pub async fn find_damage(member: &DeclaredMember, now: jiff::Timestamp, deadline: Deadline) -> Option<bool> {
-    let dir = member.data_dir.clone().filter(|_| member.host == Some(HostSpec::Local))?;
+/// Adds what `inspect` finds, unless the files are on another machine, or take too long to read.
+pub async fn inspect_disk(
+    disk: &mut DiskState,
+    member: &DeclaredMember,
+    now: jiff::Timestamp,
+    deadline: Deadline,
+) {
+    let Some(dir) = member.data_dir.clone().filter(|_| member.host == Some(HostSpec::Local)) else { return };
     let log_dir = member.wal_dir.clone();
     let read = move || read_files(&dir, ReadOptions { log_dir: log_dir.as_deref(), now }).ok();
-    match deadline.run(tokio::task::spawn_blocking(read)).await?.ok()??.verdict() {
+    let Some(Ok(Some(files))) = deadline.run(tokio::task::spawn_blocking(read)).await else { return };
+    disk.lists_one_server = matches!(&files, FileFacts::Vault(files) if files.data.as_ref().is_some_and(|data| data.servers.len() == 1));
+    disk.is_damaged = match files.verdict() {
         FilesVerdict::Sound => Some(false),
         FilesVerdict::Damaged => Some(true),
         FilesVerdict::Undecided => None,
-    }
+    };
 }

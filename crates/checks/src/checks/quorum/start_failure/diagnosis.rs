@@ -47,6 +47,10 @@ impl Diagnosis {
     }
 }
 
+pub(super) fn is_unsealed(facts: &CommonFacts, name: &str) -> bool {
+    facts.reachable_members().any(|member| member.name == name && !member.role.is_inactive())
+}
+
 /// `None` for a server that runs, unless its log has a cause.
 pub(super) fn diagnose(
     facts: &CommonFacts,
@@ -54,9 +58,22 @@ pub(super) fn diagnose(
     name: &str,
     machine: &MemberMachine,
 ) -> Option<Diagnosis> {
+    if machine.disk.known().is_some_and(|disk| disk.lists_one_server)
+        && machine.run.is_none()
+        && crate::quorum::assess_quorum(facts).state.is_serving()
+    {
+        let summary = "Its data is that of a cluster of its own: it lists no other server.".to_owned();
+        let fix = "Do not start it: it would serve beside the others. Make sure that they have the data that you want.";
+        return Some(Diagnosis::new("data-of-own-cluster", summary, fix, LastStep::Replace));
+    }
     if machine.has_data_from_before_recovery {
         let summary = "Its data is from before a recovery, so the others refuse it.".to_owned();
-        let fix = "Do not unseal it: OpenBao would answer reads from that data.";
+        let fix = match is_unsealed(facts, name) {
+            true => "It is unsealed, and OpenBao answers reads from that data.",
+            false => {
+                "Do not unseal it: OpenBao would answer reads from that data, and a majority of such servers elects a leader."
+            }
+        };
         return Some(Diagnosis::new("data-from-before-recovery", summary, fix, LastStep::Replace));
     }
     let logged = diagnose_log(facts, consul, name, machine).map(|logged| refine(logged, machine));
