@@ -162,7 +162,7 @@ AS_GENERIC = {"config-invalid": "wrong-setting", "port-in-use": "port-in-use", "
 LEFT_OUT = {
     "it matters only before the first leader": "bootstrap-expect-mismatch",
     "the state of autopilot then differs from run to run, so the truth is not known": "node-id-duplicate",
-    "it needs a server of 1.15 or later": "log-damaged metadata-damaged offline-too-long",
+    "it needs a server of 1.15 or later": "log-damaged log-not-extended log-verification-failed metadata-damaged offline-too-long",
     "it needs a change on two servers": "bootstrap-twice",
     "it needs data that another version of Consul wrote": "data-from-newer-version",
     "its large value would stay in the log, and break the later faults that use peers.json": "peers-json-large-entry",

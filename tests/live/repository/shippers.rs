@@ -255,10 +255,17 @@ fn a_new_password_is_read_from_its_file() {
     wait_for_both(1);
     write_and_ship("file-first");
 
+    // The refusal meets a shipper while it asks for the lock, or one that already has it.
+    let count_refusals = || -> usize {
+        let logs = follower.read_log() + &standby.read_log();
+        ["waiting for new credentials", "no changes arrive: n1: unauthenticated"]
+            .iter()
+            .map(|line| logs.matches(line).count())
+            .sum()
+    };
+    let earlier = count_refusals();
     change_password("file-first", "server-first");
-    wait("a shipper that is refused", || {
-        [&follower, &standby].iter().any(|one| one.read_log().contains("waiting for new credentials"))
-    });
+    wait("a shipper that is refused", || count_refusals() > earlier);
     vault.home.file("password", "server-first");
     wait_for_both(2);
     write_and_ship("server-first");

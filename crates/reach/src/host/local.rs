@@ -306,9 +306,10 @@ pub(super) struct TimeLimit(Duration);
 
 impl TimeLimit {
     pub(super) fn until_deadline(deadline: Deadline) -> TimeLimit {
-        // Rounded up to 10 ms: some of the time has passed since the deadline was set.
+        // Rounded up: some of the time has passed since the deadline was set.
         let ms = u64::try_from(deadline.remaining().as_millis()).unwrap_or(u64::MAX);
-        TimeLimit(Duration::from_millis(ms.div_ceil(10).saturating_mul(10)))
+        let step = if ms > 1000 { 500 } else { 10 };
+        TimeLimit(Duration::from_millis(ms.div_ceil(step).saturating_mul(step)))
     }
 
     pub(super) fn timeout_error(&self, operation: HostOperation) -> HostError {
