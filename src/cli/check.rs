@@ -246,7 +246,7 @@ fn check_clusters(run: &mut CheckRun<'_>, activity: Option<ActivityOptions>) -> 
                 member,
                 target,
                 &mut facts,
-                target.extend_timeout(DEFAULT_TIMEOUT),
+                Gate::new(args, &config, Some(&target.name))?.find_timeout(target),
             ))?;
             unread_start::warn_about_unread_start(&facts, context);
         }

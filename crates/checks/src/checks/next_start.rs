@@ -1,9 +1,12 @@
 //! What a member will do at its next start, by the look at its machine.
 
 use super::{ProhibitingProblem, find_check};
+use crate::advice::{QuorateCommand, advice};
 use crate::facts::{CommonFacts, MemberMachine, Observed, ServerActivity, StartFacts};
 use crate::finding::{Fix, Problem, Prohibition, Severity};
-use crate::start::{ExpectedData, StartFault, StartProblem, StartScene, Starter, judge_start};
+use crate::start::{
+    ExpectedData, StartFault, StartProblem, StartScene, Starter, judge_start, judge_unread_history,
+};
 
 pub(super) fn judge_next_start(
     name: &str,
@@ -46,10 +49,21 @@ fn is_in_new_majority(machine: &MemberMachine, facts: &CommonFacts) -> bool {
     has_never_run(&machine) && new * 2 > all
 }
 
+/// A check has little time to read logs, so it names the command that has more.
+fn judge_uncompared_log(name: &str, machine: &MemberMachine, facts: &CommonFacts) -> Option<StartProblem> {
+    let problem = judge_unread_history(name, machine.start.as_ref()?, facts)?;
+    let restart = QuorateCommand::new("restart").with("--members", [name]);
+    Some(StartProblem {
+        instead: advice!("Start it with {restart}, which compares the logs first.", restart),
+        ..problem
+    })
+}
+
 /// For the members whose machines were read, each under the check that reports the same of a running server.
 pub(super) fn list_start_prohibitions(facts: &CommonFacts) -> impl Iterator<Item = ProhibitingProblem> {
     facts.machines.iter().filter_map(|(name, machine)| {
-        let StartProblem { fault, why, instead } = judge_next_start(name, machine.known()?, facts)?;
+        let StartProblem { fault, why, instead } = judge_uncompared_log(name, machine.known()?, facts)
+            .or_else(|| judge_next_start(name, machine.known()?, facts))?;
         let prohibition = match fault {
             _ if fault.is_harmful() => Prohibition::Start,
             // The user of a gate often may not read the data. A server that runs on it has some.

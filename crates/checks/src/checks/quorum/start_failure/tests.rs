@@ -333,3 +333,20 @@ fn the_unread_files_of_a_stopped_consul_server_are_inspected_before_its_start() 
     assert!(!advise(consul_cluster(3), Some(false)).contains("quorate inspect"));
     assert!(!advise(etcd_cluster(3), None).contains("quorate inspect"));
 }
+
+#[test]
+fn a_stopped_member_whose_log_was_not_compared_may_not_restart() {
+    let may_restart = |is_history_unread| {
+        let start = crate::facts::StartFacts {
+            has_data: Observed::Known(true),
+            is_history_unread,
+            ..Default::default()
+        };
+        let machine = MemberMachine { start: Some(start), ..stopped_machine("") };
+        let sample = stop(zookeeper_ensemble(3), vec![("n2", machine)]);
+        let findings =
+            crate::checks::check_restart(&sample.0, "n2", &Policy::default(), &[]).expect("a member");
+        findings.iter().all(|finding| finding.status == Status::Pass)
+    };
+    assert!(may_restart(false) && !may_restart(true));
+}
