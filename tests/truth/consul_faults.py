@@ -151,7 +151,7 @@ FAULTS = {
     "gossip-key-invalid": exits({"encrypt": "not a key"}),
     "keyring-damaged": exits(files=": >serf/local.keyring", only=PEER_TLS),
     "peers-json-invalid": exits(files="echo n1 >raft/peers.json"),
-    "peers-json-without-data": exits(files="rm -r raft/raft.db raft/snapshots && " + write_peers("$(cat node-id)")),
+    "peers-json-without-data": exits(files="rm -rf raft/raft.db raft/wal raft/snapshots && " + write_peers("$(cat node-id)")),
     "peers-json-not-deleted": exits(AS_NOBODY, f"{write_peers('$(cat node-id)')} && {GIVE_TO_NOBODY} && chown 0 raft", never=WITH_KEY),
     # Consul 1.14 sometimes hangs when it shuts down right after its start.
     "join-gave-up": exits_or_hangs("Shutdown without a Leave", {"start_join": [ELSEWHERE]}),

@@ -181,6 +181,9 @@ class Trial:
     def read_logs(self):
         """The probes of `check` leave lines in the logs of healthy servers."""
         for machine in self.machines:
+            if self.system.backend == "consul":
+                # A follower logs that it serves only at the first update of its node, which comes after a random pause.
+                wait("the agent updates its node", lambda: re.search("Synced node info|Node info update blocked", machine.read_run()))
             inspected = self.run([], [self.program, "inspect", machine.log, "--output=json"])
             if inspected.returncode:
                 print_log(machine)

@@ -146,7 +146,7 @@ class Consul(System):
     backend, port, client_class = "consul", 8500, consul.Client
     wrong_setting = {"bootstrap_expect": "many"}
     refusal = "[WARN]  agent.server.memberlist.lan: memberlist: ignoring alive message for 'n9': Member 'n9' part of wrong datacenter 'dc2'"
-    vital_files = "raft/raft.db"
+    vital_files = "raft/**/*.db"
     login_options = [f"--token-file={ROOT}/secret"]
     login_setting = f'auth = {{ token_file = "{ROOT}/secret" }}'
 

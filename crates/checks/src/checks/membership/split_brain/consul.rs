@@ -26,7 +26,7 @@ const LEAVE_BOTH: Fix = Fix::changing_members(
 pub(super) fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     let mut outcome = judge_addresses(consul, facts);
     let unread = consul.responding_members(facts).find_map(|(_, native)| native.raft.reason());
-    if let Some(why) = unread.filter(|_| consul.leader(facts).is_some() && facts.members.len() > 1) {
+    if let Some(why) = unread.filter(|_| facts.members.len() > 1) {
         outcome = outcome
             .with_gap(Reason::about("whether the leader has all that is committed", why), Severity::Info);
     }
