@@ -20,7 +20,10 @@ SAMPLE = 3
 def list_faults(system):
     """A fault of the catalogue is named ID, or ID/VARIANT."""
     own = TABLES[system].FAULTS
-    return GENERIC | {name: dataclasses.replace(fault, causes=(name.split("/")[0], *fault.causes)) for name, fault in own.items()}
+    # The database of Consul 2 is part of its WAL.
+    damaged = GENERIC["data-damaged"]
+    with_wal = {"data-damaged": dataclasses.replace(damaged, causes=(*damaged.causes, "log-damaged"))} if system == "consul" else {}
+    return GENERIC | with_wal | {name: dataclasses.replace(fault, causes=(name.split("/")[0], *fault.causes)) for name, fault in own.items()}
 
 
 def list_rounds(system, layout):
