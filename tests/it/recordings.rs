@@ -37,7 +37,8 @@ fn the_answers_of_consul_2_give_its_quorum_and_its_metrics() {
         assert_eq!(quorum(&report)["voters"], 3, "{report:#}");
         let findings = report["clusters"][0]["findings"].as_array().expect("findings");
         // A recording has no disk.
-        let unread_log = "cannot determine: whether its log is undamaged: its disk cannot be seen from here";
+        let unread_log = "cannot determine: whether its log is undamaged (--deep compares its keys with those of the \
+                          others): its disk cannot be seen from here";
         let is_judged =
             |finding: &serde_json::Value| finding["status"] != "unknown" || finding["summary"] == unread_log;
         for check in ["wal-fsync", "commit-latency", "log-store", "version-known-bug"]
